@@ -191,8 +191,8 @@ export const initializeScs = async (input: {
 };
 
 /**
- * Whether the register's resource exists. Registers up to release 6 lack `initialize`, and exist
- * from their publishing on.
+ * Whether the register's resource exists. A register on the chain that release 6 or earlier published has no
+ * `initialize`, and its resource exists from the start.
  */
 const registerExists = (aptos: Aptos, register: string): Promise<boolean> =>
   aptos.getAccountResource({ accountAddress: register, resourceType: `${register}::order::Order` }).then(

@@ -53,9 +53,9 @@ const programFault = (execution: ExecutionContext): ExecutorOutcome<never> | und
 /**
  * Returns the capacity of the run's batches, or undefined if none fits into the memory.
  *
- * Without a `recordCap`, all records could be one person's, and a Vault refuses the plan if those
- * would not fit. But a task that an earlier release accepted must still be reviewed. So for such a
- * plan, the room for one person is halved until it fits.
+ * Without a `recordCap`, all records could be one person's, and a Vault refuses the plan if those would not fit. But a
+ * Vault may hold such a task from an earlier release, and a challenge must be able to review it. So for such a plan,
+ * the room for one person is halved until it fits.
  */
 const roomFor = (
   { program }: Job<unknown>,

@@ -20,7 +20,7 @@ const ADVICE =
 const UNSAFE_RULE =
   /^\s*default\s+(AllowRequestsFailingPolicy|CreateContainerRequest|ExecProcessRequest|SetPolicyRequest)\s*:?=\s*true/m;
 
-/** These checks hold for any initdata, also that of earlier releases. Throws ScsError. */
+/** These checks hold for any initdata, whichever program wrote it. Throws ScsError. */
 export const checkAnyPolicy = (text: string, path: string): void => {
   if (!text.includes('package agent_policy')) throw refusal(`${path} holds no policy of Kata's agent. ${ADVICE}`);
   const unsafeRule = UNSAFE_RULE.exec(text)?.[1];

@@ -35,10 +35,7 @@ const accessLines = ({ authorities, proxy }: RegistryAccess): string => {
   return lines;
 };
 
-/**
- * An empty aa.toml. A peer pod, whose guest is a separate VM in a cloud, starts no agent without
- * this file. Release 4 did not write it.
- */
+/** An empty aa.toml. A peer pod, whose guest is a separate VM in a cloud, starts no agent without this file. */
 const AGENT_SETTINGS = `"aa.toml" = '''\n'''\n`;
 
 /**
@@ -106,9 +103,9 @@ const partsOf = (toml: string): { policy: string | undefined; images: string[]; 
 };
 
 /**
- * Returns the digest of an initdata file and the images that it allows. Accepts only a file that
- * this module or release 4's generates byte for byte, because any other could allow more images.
- * Throws ScsError.
+ * Returns the digest of an initdata file and the images that it allows. Accepts only a file that this module generates
+ * byte for byte, because any other could allow more images. The file may lack aa.toml, as the saved initdata of
+ * release 4 does. Throws ScsError.
  */
 export const readInitdata = async (
   path: string,

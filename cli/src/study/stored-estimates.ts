@@ -2,7 +2,7 @@
 
 const isObject = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null;
 
-/** Later releases added these fields. */
+/** A saved results.json may lack these fields. */
 const NEWER_FIELDS = new Set(['contrasts', 'unbiased']);
 
 /** Lists each estimate under its path. An estimate is the field `value` of any object. */

@@ -167,7 +167,7 @@ const differingFiles = async (
   return differing.length === 0 ? undefined : `changed or missing: ${differing.join(', ')}`;
 };
 
-/** Older releases worded and drew their files differently, so only estimates can be compared. */
+/** A folder that an older release saved has other wording and figures, so only its estimates can be compared. */
 const checksOfOlderRelease = async (folder: string, release: string, recomputed: string): Promise<ProofCheck[]> => {
   const stored = await readFile(join(folder, 'results.json'), 'utf8').catch(() => '');
   return [

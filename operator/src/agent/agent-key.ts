@@ -1,6 +1,6 @@
 /**
  * Loads the agent's signing key (docs/design/governance.md, "The agent's key"). Normally this is `agent.key`, which the
- * enterprise appoints. Older installations hold the enterprise's own `actor.key` instead. That key also works, but
+ * enterprise appoints. The agent's Secret may hold the enterprise's own `actor.key` instead. That key also works, but
  * anyone who steals it from the pod can spend the enterprise's money.
  */
 import { readFile } from 'node:fs/promises';

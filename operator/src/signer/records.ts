@@ -90,7 +90,7 @@ const Step = Spending.extend({
   /** False for a Task that finds keys or bounds. */
   answers: z.boolean(),
   signature: z.string(),
-  /** The planner of a report's plan. Release 9 recorded none, and drops it when it saves the record. */
+  /** The planner of a report's plan. Absent in the stored records of release 9. */
   planner: z.int().optional(),
   /** Set if it asks only these of the question's Vaults. `microRho` is then what it adds in the Vault that pays most. */
   only: z.array(z.string()).optional(),

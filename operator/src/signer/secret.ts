@@ -33,7 +33,7 @@ export const holdsAnswerOf = ({ answer }: Step, secret: Secret | undefined): boo
 export const isLabelledFor = ({ id }: QuestionRecord, { metadata }: Secret): boolean =>
   metadata.labels?.[QUESTION_LABEL] === id;
 
-/** Whether the Secret says that it is this step's answer. Release 8 named only the question. */
+/** Whether the Secret says that it is this step's answer. A stored Secret of release 8 names only the question. */
 export const claimsAnswerOf = ({ record, step }: Source, secret: Secret): boolean =>
   isLabelledFor(record, secret) && (secret.metadata.annotations?.[SIGNED_TASK] ?? step.name) === step.name;
 

@@ -25,7 +25,10 @@ export interface Misread {
 /** The hosts at which a mailbox's dots, and a plus with all that follows it, don't count. */
 const DOTLESS_HOSTS = { uid2: ['gmail.com'], google: ['gmail.com', 'googlemail.com'], meta: [] } as const;
 
-/** Returns the text that is hashed. With `isFormer`, it follows the rules of release 4. */
+/**
+ * Returns the text that is hashed. With `isFormer`, it follows the rules of the digests that a Vault holds from
+ * release 4's imports.
+ */
 const normalFormOf = (
   text: string,
   { identifier, countryCode }: IdentifierReading,
@@ -107,7 +110,7 @@ export const readIdentifier = (text: string, reading: IdentifierReading): string
   return says === undefined ? null : { says };
 };
 
-/** Returns the digest that release 4 stored for a tidy cell that is not hashed. */
+/** Returns the digest that a stored record of release 4 has for a tidy cell that is not hashed. */
 export const formerIdentifier = (text: string, reading: IdentifierReading): string | null => {
   const former = normalFormOf(text, reading, true);
   return former === undefined ? null : unlessPlaceholder(digestOf(former));

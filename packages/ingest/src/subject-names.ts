@@ -59,7 +59,7 @@ export const normalizeSubject = (text: string, { kind, countryCode }: SubjectNam
   if (kind === 'email') return normalizeUid2Email(asSeen(name));
   return normalizeDigest(asSeen(name));
 };
-/** Returns the normal form that release 4 gave an address or a phone number. */
+/** Returns the normal form of an address or a phone number in the stored accounts of release 4. */
 export const formerSubject = (text: string, { kind, countryCode }: SubjectNaming): string | undefined => {
   if (kind === 'phone') return formerPhoneNumber(normalizeName(text), countryCode);
   return kind === 'email' ? normalizeUid2Email(normalizeName(text)) : undefined;

@@ -58,8 +58,8 @@ export const brokenLinks = (links: readonly MasterLink[]): BrokenLink[] =>
   links.filter((link): link is BrokenLink => link.state !== HEARD);
 
 /**
- * Whether the two other masters hear each other. One direction is not enough, because a master that
- * hears nobody takes no part. A link counts as up unless it is reported, as release 9 reports none.
+ * Whether the two other masters hear each other. One direction is not enough, because a master that hears nobody takes
+ * no part. A link counts as up unless it is reported as broken.
  */
 export const areOthersLinked = (links: readonly MasterLink[], master: number): boolean =>
   brokenLinks(links).every(({ from, to }) => from === master || to === master);

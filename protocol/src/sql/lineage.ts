@@ -108,10 +108,7 @@ const areOwnDays = (a: Linear | undefined, b: Linear | undefined): boolean => {
   return a.origin !== b.origin || a.hasTime === b.hasTime;
 };
 
-/**
- * The traces of `addMonths`. Release 4 refuses every comparison of a limited date that is moved by
- * months.
- */
+/** The traces of `addMonths`. */
 const monthTraces = (args: readonly Traced[]): readonly Trace[] => {
   const day = linearOf(args[0]!);
   const months = args[1]?.constant?.number;

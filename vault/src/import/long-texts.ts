@@ -1,6 +1,7 @@
 /**
- * Finds stored texts whose ends statements don't see, although their column is not long. An earlier release imported
- * them, or the table has changed since. Only the owner may hear of them, because one person's text decides it.
+ * Finds stored texts whose ends statements don't see, although their column is not long. They come from the imports of
+ * an earlier release, or the table has changed since their import. Only the owner may hear of them, because one
+ * person's text decides it.
  */
 import { importAttributesOf, longColumnLine } from '@scs/ingest';
 import { isTooLongSql, type Sql } from '@scs/ingest/staging';

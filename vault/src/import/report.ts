@@ -135,7 +135,9 @@ const findingsOf = async (
   return findings;
 };
 
-/** Converts a row of `import_reports`. Columns that an earlier release lacked may be NULL. */
+/**
+ * Converts a row of `import_reports`. A stored row of an earlier release has NULL in the columns that its format lacks.
+ */
 const reportOf = (row: Row, findings: readonly Finding[], producers: readonly ProducerQuality[]): ImportReport => ({
   id: (row['id'] as bigint | null)?.toString() ?? null,
   time: new Date(Number(row['time'])).toISOString(),

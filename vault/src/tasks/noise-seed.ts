@@ -11,13 +11,13 @@ export interface NoiseSeedInput {
   readonly envelope: string;
   readonly snapshotCommitment: string;
   /**
-   * The digest of the eligible subjects. It is undefined for a task reserved by release 3 or
-   * earlier, in which the snapshot itself changed with the eligible subjects.
+   * The digest of the eligible subjects. It is undefined for a stored reservation of release 3 or earlier, whose
+   * snapshot itself depends on the eligible subjects.
    */
   readonly list: string | undefined;
   readonly vault: string;
 }
-/** Earlier releases hashed a round here, which was always 0. */
+/** The seed of a stored reservation without `list` includes round 0. Another seed would give its task new noise. */
 const FIRST_ROUND = new Uint8Array(4);
 /**
  * Returns 32 bytes in hex. The name comes after all fixed-length parts, so the encoding is

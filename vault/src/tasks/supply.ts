@@ -42,8 +42,8 @@ interface ReadableColumn {
 }
 
 /**
- * Says whether all, some or none of the imports had a field. An import of release 6 or earlier
- * noted no fields, and counts as `ifUnnoted`.
+ * Says whether all, some or none of the imports had a field. A stored import of release 6 or earlier lists no fields,
+ * and counts as `ifUnnoted`.
  */
 const importsWith = (
   field: string,

@@ -271,7 +271,7 @@ const apartFromTask = ({ podAntiAffinity }: Affinity, task: string): Affinity =>
 
 type Env = NonNullable<Container['env']>;
 
-/** The variable is absent by default, so that a Kata policy for release 3 still admits the pod. */
+/** The variable is `true` or absent, because a guest's Kata policy admits no other value. */
 const freshProcessesEnv = ({ freshProcesses }: AgentConfig): Env =>
   freshProcesses ? [{ name: 'SCS_FRESH_PROCESSES', value: 'true' }] : [];
 

@@ -1,7 +1,7 @@
 /**
- * An archive batch, and the format of its file (rule T9). The batch holds the entries that
- * one command took out of the state. Each has its Merkle path under the certificate of the block
- * before, so a forgotten entry is proven like any other, also to programs of earlier releases.
+ * An archive batch, and the format of its file (rule T9). The batch holds the entries that one command took out of the
+ * state. Each has its Merkle path under the certificate of the block before, so a forgotten entry is proven like any
+ * other.
  */
 import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';

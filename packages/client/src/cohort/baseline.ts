@@ -204,8 +204,8 @@ const precisionText = (sumCount: number, groupCount: number, setting: ExpectedSe
 };
 
 /**
- * Returns the table's SQL, and the function that reads its answer. Without `isFiner`, medians have
- * the bins of release 8. Throws SpecError.
+ * Returns the table's SQL, and the function that reads its answer. Without `isFiner`, medians have the bins that a
+ * study's stored runs of release 8 have. Throws SpecError.
  */
 export const planBaseline = (spec: BaselineSpec, cohort: Cohort, isFiner = true): CohortAnalysis<BaselineTable> => {
   const by = spec.by === undefined ? undefined : columnNamed(cohort, spec.by, ['by']);

@@ -210,7 +210,7 @@ export const planComparison = (
   return analysisOf(design, cohort, expected, sumWeights);
 };
 
-/** Plans the statement as release 7 did, which took only two groups. Throws SpecError. */
+/** Plans the statement of a study's stored run of release 7, which has only two groups. Throws SpecError. */
 export const planComparisonWithoutLeftOut = (spec: ComparisonSpec, cohort: Cohort): CohortAnalysis<Comparison> => {
   const design = designOf(spec, cohort, {}, { mayCountLeftOut: false });
   if (design.groups.length !== 2) throw new SpecError(['by'], 'Planner 5 compares only two groups.');

@@ -114,7 +114,10 @@ export const fitOfProof = (
   };
 };
 
-/** The fields in which two Tasks must agree to be the same fit. An earlier release may have used another method. */
+/**
+ * The fields in which two Tasks must agree to be the same fit. A stored Task's method and revision may differ from
+ * those that the same fit gets today.
+ */
 const questionOf = ({ usage, sqlPlan, fit, privacy, coordination }: TrainingQuote['spec']): unknown[] => [
   usage,
   sqlPlan,

@@ -15,7 +15,7 @@ export const marksFact = (lines: readonly string[]): Page[number] => [
 
 export const withMarksFact = (page: Page): Page => [...page, marksFact(page.flatMap(([, lines]) => lines))];
 
-/** Marks the SQL on a page of release 7, which has it as the submitter wrote it. */
+/** Marks the SQL on a stored page of release 7, which has it as the submitter wrote it. */
 export const storedPage = (page: Page): Page =>
   page.some(([heading]) => heading === MARKS)
     ? page

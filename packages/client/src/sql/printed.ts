@@ -33,7 +33,7 @@ const Printed = z.array(
     rows: z.array(z.array(Value.extend({ clipped: Value.optional() }))),
     suppressed: z.array(z.array(z.union([z.string(), z.boolean(), z.null()]))),
     notes: z.array(z.string()),
-    /** One for each note. Releases 6 and 7 neither write nor read it. */
+    /** One for each note. Absent in the saved results of releases 6 and 7. */
     noteKinds: z.array(NoteKind).optional(),
   }),
 );

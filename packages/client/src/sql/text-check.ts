@@ -36,7 +36,7 @@ export const sqlCheck = async (
   if (!catalogue) return { ...LINE, problem: "the task's catalogue is neither the genesis' nor in the proof" };
   if (carried.kind === 'absent') {
     const { problem } = await replanWithoutPresentation(task.spec, catalogue);
-    // A later planner may give the text of release 5's fit or audience another plan.
+    // A stored fit or audience of release 5 names no planner, and today's may give its text another plan.
     const mayDiffer = task.spec.class !== 'query' && PLANNER_VERSION !== PLANNER_OF_RELEASE_5;
     return problem !== undefined && mayDiffer
       ? notChecked(`the Task names no planner, like those of planner ${PLANNER_OF_RELEASE_5}`)

@@ -14,7 +14,7 @@ import { derivedCoverage, derivedDeadlines, embeddedRecord } from './legacy/olde
  * failure.
  */
 export const STAGES = ['Accepted', 'Resolved', 'Dispatched', 'Verified', 'Completed'];
-/** Masters of an older build sort the conditions by name, so they are sorted again here. */
+/** A Task's stored status may have its conditions in the order of their names, so they are sorted again here. */
 const ORDER = [...STAGES.slice(0, -1), 'AwaitingSettlement', ...STAGES.slice(-1)];
 const UNDECIDED = 'The masters have not decided on it yet.';
 const ENDED: readonly (string | undefined)[] = ['completed', 'rejected', 'timed_out'];

@@ -19,8 +19,8 @@ import {
 import type { StepSpec, StudySpec } from './schema.ts';
 
 /**
- * Whether the cohort or a comparison has `expect`. Release 7 lacked these fields, so a file of that
- * release keeps its shares of the budget.
+ * Whether the cohort or a comparison has `expect`. A study file without it, such as every saved one of release 7, keeps
+ * its shares of the budget.
  */
 export const statesExpectations = ({ cohort, steps }: StudySpec): boolean =>
   cohort.expect !== undefined ||

@@ -107,7 +107,7 @@ export type PlannedStep = Asked &
     readonly warnings: readonly Note[];
     /** The people of the cohort or of its subgroup. */
     readonly rows: PlannedRows;
-    /** Gives the step with the SQL that an earlier release wrote for it, if that differs. */
+    /** Gives the step with the SQL that its stored runs of releases 7 and 8 have, if that differs. */
     readonly earlier?: () => PlannedStep | undefined;
   };
 

@@ -37,9 +37,9 @@ const RunNote = z.object({
   cohort: z.string(),
   /** The Vaults that the cohort's choice gave. */
   sites: z.array(z.string()),
-  /** Absent in the notes of release 7. */
+  /** Absent in the stored notes of release 7. */
   format: z.int().optional(),
-  /** The planner of the release that asked it. Absent up to release 9. */
+  /** The planner of the release that asked it. Absent in the stored notes of release 9 and earlier. */
   planner: z.int().optional(),
 });
 export type RunNote = z.infer<typeof RunNote>;

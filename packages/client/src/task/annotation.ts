@@ -5,7 +5,7 @@
  *   {"format":1,"planner":2,"content":"<JSON, compressed by Brotli, in base64>","signature":"..."}
  *
  * The key that signed the Task signs the other three fields, with the Task's terms and nonce. `planner` wrote the
- * presentation. A report also has `plannedBy`, whose plan it asks. That is unsigned, so that release 9 reads the rest.
+ * presentation. A report also has `plannedBy`, whose plan it asks. The signature does not cover that field.
  *
  * The presentation itself says how to compute and print the rows of an answer from its noised sums.
  */
@@ -104,7 +104,7 @@ export const unverifiedPresentation = (text: string): Presentation | undefined =
   return annotation && contentIn(annotation);
 };
 
-/** The planner whose plan a report's Task asks. Tasks up to release 9 don't say. */
+/** The planner whose plan a report's Task asks. Stored Tasks of release 9 and earlier don't say. */
 export const plannerOf = ({ metadata }: Pick<Task, 'metadata'>): number | undefined =>
   parseJsonAs(Annotation, metadata.annotations?.[PRESENTATION] ?? '')?.plannedBy;
 

@@ -58,8 +58,8 @@ const withDecimal = (fields: Fields, name: string): Fields => {
 };
 
 /**
- * The spec with its quorum, and with its amounts as strings. A question's id hashes this, so any
- * change would ask stored questions again. A long form comes out as release 8 stored it.
+ * The spec with its quorum, and with its amounts as strings. A question's id hashes this, so any change would ask
+ * stored questions again. A long form comes out as the stored questions of release 8 have it.
  */
 export const canonicalSpec = (spec: Fields): Fields => {
   const privacy = sectionOf(spec, 'privacy');

@@ -20,9 +20,9 @@ import { isPlainPhoneSql, needsNormalizingSql } from './name-sql.ts';
 import { asText, cellOf, readField, regexMatchSql, type FieldReader } from './columns.ts';
 
 /**
- * The temporary table of each identifier's distinct cells. `written` is the cell, and `says` tells
- * what was expected if the cell is invalid. `former` is the digest by the rules of release 4. It is
- * NULL if that equals `digest`, and empty if that release stored none.
+ * The temporary table of each identifier's distinct cells. `written` is the cell, and `says` tells what was expected if
+ * the cell is invalid. `former` is the digest that a stored record of release 4 has. It is NULL if that equals
+ * `digest`, and empty if such a record has none.
  */
 const DIGESTS = 'digests';
 const CELLS_PER_PAGE = 50_000;
@@ -86,7 +86,7 @@ export interface IdentifierInput {
 export interface DigestReader extends FieldReader {
   /** Brings the digests beside the cells. */
   readonly join: string;
-  /** The SQL expression of release 4's digest. Undefined if no cell's digest has changed since. */
+  /** The SQL expression of the digest in release 4's stored records. Undefined if it differs for no cell. */
   readonly former: string | undefined;
 }
 

@@ -134,9 +134,8 @@ export interface Context {
   };
   readonly choices: TableChoices;
   /**
-   * Whether a table of the statement declares a subject column, a key or links, which need protocol
-   * version 6. Joins of other tables keep release 5's plans, which their group's masters and their
-   * Vaults' approvals may require.
+   * Whether a table of the statement declares a subject column, a key or links. Only then are its joins rewritten. A
+   * rewrite of other joins would change plans that stored approvals hold.
    */
   readonly hasDeclaredKeys: boolean;
   /** The SELECT whose rows are shown. */

@@ -40,7 +40,7 @@ export const Statistic = z.discriminatedUnion('kind', [
     whole: z.boolean(),
     /** Set if its interval also holds the error of sampling. */
     sample: z.literal(true).optional(),
-    /** Set if its estimate damps the bins that hold little but noise, as release 6's did not. */
+    /** Set if its estimate damps the bins that hold little but noise. Absent in the stored results of release 6. */
     damped: z.literal(true).optional(),
   }),
 ]);
@@ -88,7 +88,7 @@ export const PresentedSum = z.strictObject({
   squaresOf: index.optional(),
   /** Set if its bound is that of the sum at index `count`, times the `most` that one row adds. */
   perRow: z.strictObject({ count: index, most: z.number() }).optional(),
-  /** Whether its bound is a constant, which releases 4 and 5 took where noise hid all people. */
+  /** Whether its bound is a constant. Stored results of releases 4 and 5 have one where noise hid all people. */
   isGuessed: z.boolean(),
 });
 export type PresentedSum = z.infer<typeof PresentedSum>;
@@ -120,8 +120,8 @@ const PresentedAggregate = z.strictObject({
   /** Set if its cells are only the first found keys, which take the place of a LIMIT. */
   isTopList: z.boolean().optional(),
   /**
-   * Whether the correction for clipping allows for very active people spreading over more periods
-   * than others. Release 6's did not.
+   * Whether the correction for clipping allows for very active people spreading over more periods than others. Absent
+   * in the stored results of release 6.
    */
   allowsForSpread: z.boolean().optional(),
   /**
@@ -172,18 +172,21 @@ export const PresentedStatement = z.strictObject({
   /** Whether it aggregates rows that noised numbers chose, so that a simulation chooses again. */
   aggregatesChosenRows: z.boolean(),
   /**
-   * Whether cells that may be empty are hidden, and totals add up (docs/design/intervals.md, "Breakdowns"). Release 4
-   * did neither.
+   * Whether cells that may be empty are hidden, and totals add up (docs/design/intervals.md, "Breakdowns"). Absent in
+   * the stored results of release 4.
    */
   refinesCells: z.boolean().optional(),
-  /** Whether intervals allow for suppression and bias, as those of release 5 did not. */
+  /** Whether intervals allow for suppression and bias. Absent in the stored results of release 5. */
   allowsForSelection: z.boolean().optional(),
   /**
-   * Whether the answer shows contribution bounds and clipped values, and clamps each estimate to
-   * its known range. Release 6 did not.
+   * Whether the answer shows contribution bounds and clipped values, and clamps each estimate to its known range.
+   * Absent in the stored results of release 6.
    */
   statesBounds: z.boolean().optional(),
-  /** Whether cells that may be empty can be shown with a mark. Release 9 hid them all. */
+  /**
+   * Whether cells that may be empty can be shown with a mark. A stored result of release 9 lacks it, and hides them
+   * all.
+   */
   showsFaintCells: z.boolean().optional(),
   /** Set if its sums are the moments of a lookalike model, which is printed in their place. */
   lookalike: LookalikeDesign.optional(),

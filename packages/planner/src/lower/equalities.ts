@@ -71,8 +71,8 @@ const factored = (node: Node): Node[] => {
 };
 
 /**
- * Splits WHERE or ON into conditions that must all hold. Common equalities are taken out of an OR
- * only if a table declares keys, because statements over other tables must keep release 5's plans.
+ * Splits WHERE or ON into conditions that must all hold. Common equalities are taken out of an OR only if a table
+ * declares keys, because stored approvals hold the plans of statements over other tables without that rewrite.
  */
 export const conditionsOf = (node: Node | undefined, context: Context): Node[] =>
   context.hasDeclaredKeys ? conjuncts(node).flatMap(factored) : conjuncts(node);

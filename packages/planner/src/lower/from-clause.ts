@@ -4,8 +4,8 @@
  * - a public table, such as VALUES, which becomes a lookup of constants;
  * - a linked table, a Vault's table without people, which is read along a foreign key.
  *
- * `report.matching` is set in a join across Vaults. `hasDeclaredKeys` allows rewrites that
- * statements over other tables don't get, because they must keep release 5's plans.
+ * `report.matching` is set in a join across Vaults. `hasDeclaredKeys` allows rewrites that statements over other tables
+ * don't get, because stored approvals hold their plans without them.
  */
 import type { Alias, JoinExpr, Node, SelectStmt } from 'libpg-query';
 import { msg } from '@scs/protocol/core';

@@ -113,8 +113,8 @@ export const asNumberText = ({ name, values = [] }: TableColumn): string =>
   `${name}::${values.some((value) => value.length > INT_DIGITS) ? 'bigint' : 'int'}`;
 
 /**
- * Release 4 lists integers as texts, so `grade > '9'` misses 10. This warns if the two orders put a
- * value on different sides of a limit. `advice` writes the condition for the column as a number.
+ * A catalogue may list integers as texts, and then `grade > '9'` misses 10. This warns if the two orders put a value on
+ * different sides of a limit. `advice` writes the condition for the column as a number.
  */
 export const warnOfTextOrder = (
   { source }: Value,

@@ -75,8 +75,8 @@ const ladderEdges = (set: ValueSet, top: number, room: number): number[] => {
 };
 
 /**
- * A range is often far wider than its values, so its bins get finer toward zero. Release 8's short
- * ladder stays where it reaches the small values, so that those plans don't change.
+ * A range is often far wider than its values, so its bins get finer toward zero. The short ladder is used where it
+ * reaches the small values, because stored approvals hold those plans.
  */
 const needsLongLadder = ({ low, high }: ValueSet, short: readonly number[]): boolean =>
   low < 0 || (high > NARROW_RANGE && Math.min(...short) > 2 * Math.max(1, low));
@@ -128,9 +128,9 @@ const withOuterEnds = (edges: readonly number[], { type, low, high }: ValueSet):
 /**
  * The boundaries of a percentile's bins, with both outer ends.
  *
- * `set` has the possible values, and `isDeclared` says that they have a declared range. `grid` has
- * the edges that the catalogue or binned() prescribes, if any. `cells` is the number of groups,
- * each of which gets its own histogram. Without `isFiner`, the bins are those of release 8.
+ * `set` has the possible values, and `isDeclared` says that they have a declared range. `grid` has the edges that the
+ * catalogue or binned() prescribes, if any. `cells` is the number of groups, each of which gets its own histogram.
+ * Without `isFiner`, a declared range gets no long ladder toward zero.
  */
 export const percentileGrid = (
   set: ValueSet,
@@ -180,9 +180,9 @@ const coarseLadder = ({ most, isMinor }: Side, step: number, isFiner: boolean): 
 };
 
 /**
- * The inner edges of the bins over a finite range. Every bin adds noise, so few people need few
- * bins. Each end of the range has its own, because zeros and capped values pile up there.
- * Without `isFiner`, the bins are those of release 8.
+ * The inner edges of the bins over a finite range. Every bin adds noise, so few people need few bins. Each end of the
+ * range has its own, because zeros and capped values pile up there. Without `isFiner`, the bins are those that a
+ * study's stored runs of release 8 have.
  */
 export const coarseEdges = (set: ValueSet, bins = COARSE_BINS, isFiner = true): number[] => {
   const { type, low, high } = set;

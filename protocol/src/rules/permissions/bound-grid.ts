@@ -26,7 +26,7 @@ const roundNumbers = [1, 1.5, 2, 3, 4, 5, 6, 7, 8, 9].flatMap((mantissa) =>
   Array.from({ length: DECADES }, (_, i) => Number(`${mantissa}e${i + LEAST_DECIMAL_EXPONENT}`)),
 );
 
-/** Release 5's clients fall back on these where noise hid everybody from their search. */
+/** Stored Tasks of release 5 have these bounds where noise hid everybody from the search for one. */
 const GUESSES = [16.0208, 1001.3, 10_013, 100_130_000];
 const GRID = [...powersOfTwo, ...roundNumbers, ...GUESSES].toSorted((a, b) => a - b);
 

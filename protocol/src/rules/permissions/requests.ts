@@ -74,7 +74,10 @@ export const StatementRequest = z.object({
   sql: sql.optional(),
   isTextChecked: z.boolean().optional(),
   sqlPlan: sqlPlan.optional(),
-  /** The newest planner whose plan an approval holds. Absent up to release 9, and for an entry. */
+  /**
+   * The newest planner whose plan an approval holds. Absent for an entry, and in the stored approvals of release 9 and
+   * earlier.
+   */
   planner,
   /** For a Task that is no report, the section of its class as JSON, such as `audience`. */
   terms: z.string().optional(),
@@ -319,7 +322,7 @@ export const standingOf = (
 /** A Vault's note to one submitter on that submitter's rule and requests. It is sent encrypted. */
 export const RuleNote = z.object({
   rule: SubmitterRule.omit({ actor: true }),
-  /** Absent if none applies to this submitter, and in the notes of Vaults up to release 6. */
+  /** Absent if none applies to this submitter. */
   quotas: z.array(Quota.omit({ actor: true })).optional(),
   /** The newest requests, as many as fit. `title` is the beginning of an approved text. */
   statements: z.array(Pattern.extend({ title: z.string().optional() })),

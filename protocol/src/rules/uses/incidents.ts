@@ -12,7 +12,7 @@ const OVERRUN_PERIOD_MS = 30 * 86_400_000;
 export const Incident = z.object({
   /** The task's uid. */
   task: z.string(),
-  /** Names one start of the task's slice. Incidents of release 6 lack it, and the nonce. */
+  /** Names one start of the task's slice. Stored incidents of release 6 lack it, and the nonce. */
   run: z.string().optional(),
   submitter: z.string(),
   /** The nonce of the task's signature, which all rounds of a training share. */

@@ -211,7 +211,7 @@ export const ListedUse = VaultUse.extend({
   /** The request for approval that the task left, as it stands today. */
   request: z.object({ number: z.int(), state: z.string(), reason: z.string().optional() }).optional(),
   incident: Incident.optional(),
-  /** Each time that the Vault handed out records. Release 6 and earlier journaled none. */
+  /** Each time that the Vault handed out records. Absent in the stored lines of release 6 and earlier. */
   openings: z.array(z.object({ time: z.int(), by: z.enum(openingKinds) })).optional(),
   /** The Vault stored the noised output at this time, and it may have left from then on. */
   outputTime: z.int().optional(),

@@ -11,7 +11,10 @@ import type { ImportRequest } from './import-request.ts';
  */
 type FileStatus = 'new' | 'done' | 'taken back';
 
-/** The domain's imports that are in effect, without those that release 9 and earlier made for returned subjects. */
+/**
+ * The domain's imports that are in effect, without the stored reads `again` for returned subjects (release 9 and
+ * earlier).
+ */
 const IN_EFFECT = 'import_reports WHERE domain = $domain AND taken_back IS NULL AND again IS NOT TRUE';
 const TAKEN_BACK = 'taken_back WHERE domain = $domain AND digest = $digest AND reading = $reading';
 

@@ -35,9 +35,8 @@ const periodRecordsSql = ({ domain }: RecordStep, period: Period): string =>
   `${recordsTable(domain)} r WHERE ${period.condition} AND coalesce("import/id", 0) >= 0`;
 
 /**
- * Creates `held`: the imported records of the period, with their source. A named source gets only
- * its own. An earlier release did not note the source, so its imports count for the source whose
- * path they have, or else for commands.
+ * Creates `held`: the imported records of the period, with their source. A named source gets only its own. A stored
+ * import of an earlier release names no source. It counts for the source whose path it has, or else for commands.
  */
 const findHeld = async (step: RecordStep, { origin }: Replacement, period: Period): Promise<void> => {
   const sourceSql = `coalesce(i.source, CASE WHEN i.file = $path OR starts_with(i.file, rtrim($path, '/') || '/') THEN $source END, '')`;
@@ -74,8 +73,9 @@ const sourceToReplace = async ({ sql, domain }: RecordStep, { origin, asSource }
   throw ambiguousSource(`no source ${asSource} has delivered`, names);
 };
 /**
- * Takes the records of the folder's other files out of `held`, because those files are parts of the
- * same delivery. For each file, its latest full import counts, with any later reads `again` of older releases.
+ * Takes the records of the folder's other files out of `held`, because those files are parts of the same delivery. For
+ * each file, its latest full import counts, with any later stored reads that are marked `again` (release 9 and
+ * earlier).
  */
 const spareOtherParts = (
   { sql, domain }: RecordStep,

@@ -121,7 +121,7 @@ const merge = async (step: RecordStep, { replacement, goneFrom }: RecordFile): P
   const read = await sql.countRows('incoming');
   const changes: Changes[] = isKeyed(staged) ? [await dropRepeatsInFile(step)] : [];
   if (step.hasOneRow) await assertOneRowEach(step);
-  // Release 4 hashed some identifiers differently. Rows take on those old digests to match their
+  // Stored records of release 4 have other digests for some identifiers. Rows take on those digests to match their
   // records, unless the file replaces records and so corrects the digests.
   if (!replacement && mapping.changed !== 'replace') await keepFormerDigests(step);
   const gone = goneFrom === undefined ? {} : { gone: await countGone(step, goneFrom) };

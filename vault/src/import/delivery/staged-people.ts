@@ -51,8 +51,8 @@ export const identifyStaged = async (sql: Sql, staged: StagedFile, subjectKey: s
     return { ...staged, subjects: Number(await sql.countRows('people')) };
   }
   const naming = await identify(sql, stagedRowsSql(staged), subjectKey, staged.subjects);
-  // An `unfit` name is not of the Vault's kind. If it has a `former` form, release 4 accepted it,
-  // so it looks like a phone number but can't exist.
+  // An `unfit` name is not of the Vault's kind. If it has a `former` form, it looks like a phone number but can't
+  // exist.
   const isTypingError = !(await sql.hasRows('people WHERE unfit AND former IS NULL'));
   const [unfit] = await leaveOut(sql, staged, 'unfit', 'TypeInvalid');
   if (!unfit) return staged;

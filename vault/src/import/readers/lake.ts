@@ -28,7 +28,7 @@ interface Totals {
 interface Position extends TableVersion {
   /** The digest of the table's place and mapping at that read. */
   readonly readAs: string;
-  /** Release 4 noted neither of these. */
+  /** A stored position of release 4 has neither of these. */
   readonly totals?: Totals;
   readonly isWhole?: boolean;
 }

@@ -168,8 +168,7 @@ const importCopy = async (read: QueryRead, path: string, copied: CopiedRows): Pr
   const commit = moveTo({ ...copied.next, content: isComparing ? position.content : content });
   if (content === position.content && !isComparing) {
     await writeMarks(store, commit);
-    // Give this warning even without an import, because an earlier release may have imported the
-    // rows without it.
+    // Give this warning even without an import, because the stored rows may come from an import that did not give it.
     for (const note of copied.notes) if (note.code === 'person-key-partial') saySentence(say, sentence`note: ${note}`);
     say('done: the rows are the same as before, nothing changed', LOGGED);
     return { isPartial: isComparable(read) };

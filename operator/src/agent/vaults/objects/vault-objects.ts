@@ -94,7 +94,10 @@ export const vaultDataKey = (vault: Vault, keyHex: string): Secret => ({
   data: { key: Buffer.from(keyHex).toString('base64') },
 });
 
-/** Removes the Vault owner reference that older agents set. Returns undefined if there is none. */
+/**
+ * A key's Secret from an older release names its Vault as an owner, so deleting the Vault would delete the key. Returns
+ * the Secret without that owner, or undefined if it has none.
+ */
 export const withoutVaultOwner = (found: Secret): Secret | undefined => {
   const owners = found.metadata.ownerReferences ?? [];
   const others = owners.filter(({ apiVersion, kind }) => kind !== 'Vault' || !apiVersion.startsWith(`${GROUP}/`));

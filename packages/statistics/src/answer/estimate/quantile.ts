@@ -76,7 +76,7 @@ export const quantileInterval = (bins: NoisedBins, lostShare: number, z = Z95): 
 /** A bin clearly holds rows above so many deviations, and so many bins beside it are kept too. */
 const OCCUPIED = { deviations: 3.5, marginBins: 8 };
 
-/** Bins far from all rows hold noise alone. Results up to release 6 leave them out. */
+/** Bins far from all rows hold noise alone. Stored results up to release 6 leave them out. */
 const occupiedBins = (counts: readonly number[], deviation: number): { first: number; end: number } => {
   const margin = deviation === 0 ? 0 : OCCUPIED.marginBins;
   const isClear = (count: number): boolean => count > OCCUPIED.deviations * deviation;

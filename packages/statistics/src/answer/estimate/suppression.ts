@@ -40,9 +40,9 @@ const passChanceOf = ({ sums, release }: AggregateAnswer): number =>
 const suppressedIn = ({ sums }: AggregateAnswer): number => sums[0]!.values.filter((count) => count === null).length;
 
 /**
- * The significance levels of one table's sums. `tables` is the number of tables in the answer.
- * `isStrict` is false for a result of release 5, which keeps its looser rule. `ruledOut` counts the
- * cells without numbers that can't exist.
+ * The significance levels of one table's sums. `tables` is the number of tables in the answer. `isStrict` is false for
+ * a stored result of release 5, which keeps its looser rule. `ruledOut` counts the cells without numbers that can't
+ * exist.
  */
 export const levelsOf = (answer: AggregateAnswer, isStrict = true, tables = 1, ruledOut = 0): Levels => {
   const passChance = passChanceOf(answer);
