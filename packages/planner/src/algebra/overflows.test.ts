@@ -83,6 +83,8 @@ test.each([
 test('an inner join fits with its smaller table last', () => {
   expect(() => reportOf(JOINED, 2, 500)).toThrow(refusal('SqlTooLarge', 'In an inner join, name dose first'));
   expect(reportOf(`dose d JOIN visit v ON ${IN_A_WEEK}`, 2, 500).effect).toBe('none');
+  expect(() => rowsOf(JOINED, 2, 500)).toThrow(refusal('SqlTooLarge', 'In an inner join, name dose first'));
+  expect(rowsOf(`dose d JOIN visit v ON ${IN_A_WEEK}`, 2, 500).warnings).toEqual([]);
 });
 
 test.each([

@@ -85,12 +85,14 @@ const tooManyPairs = (product: LimitedProduct): string => {
   return `By the tables' maxRows, a person can have ${countText(rows)} rows with ${matches} matches each here, and a join keeps ${countText(MAX_SUBJECT_PAIRS)} pairs.`;
 };
 
-const tooManyMatches = ({ left, factor, mostMatches }: LimitedProduct): string => {
-  const table = tableOf(factor.relation);
+/** The advice that loses no match. It is empty unless the left side's rows fit as matches. */
+const swapAdvice = ({ left, factor }: LimitedProduct): string => {
   const fitsSwapped = mostRows(left) <= Math.min(MAX_PRODUCT_LIMIT, MAX_SUBJECT_PAIRS / mostRows(factor.relation));
-  const swap = fitsSwapped ? ` In an inner join, name ${table} first, and all of them fit.` : '';
-  return `By the tables' maxRows, a row can have ${countText(mostMatches)} matches in ${table}, and a join keeps ${MAX_PRODUCT_LIMIT}.${swap}`;
+  return fitsSwapped ? ` In an inner join, name ${tableOf(factor.relation)} first, and all matches fit.` : '';
 };
+
+const tooManyMatches = (product: LimitedProduct): string =>
+  `By the tables' maxRows, a row can have ${countText(product.mostMatches)} matches in ${tableOf(product.factor.relation)}, and a join keeps ${MAX_PRODUCT_LIMIT}.${swapAdvice(product)}`;
 
 /** Says why the declared rows don't fit. They say nothing about the matches of an equality. */
 const misfitOf = (product: LimitedProduct): string | undefined => {
@@ -126,7 +128,7 @@ const uncountedRefusal = (product: LimitedProduct): Refusal | undefined => {
   const undeclared = new Set([left, factor.relation].filter((side) => mostRows(side) === Infinity).map(tableOf));
   const declare = undeclared.size > 0 ? ` Or have maxRows declared for ${[...undeclared].join(' and ')}.` : '';
   return refusal(
-    `This join may leave out matches in ${table}, and nothing would count who lost some. ${ways}${declare}`,
+    `This join may leave out matches in ${table}, and nothing would count who lost some.${swapAdvice(product)} ${ways}${declare}`,
   );
 };
 
