@@ -45,7 +45,8 @@ export const answered = ({ metadata }: AppliedTask, { step, signed }: Sighting):
   const warned =
     critical.length > 0 && `Critical warnings: ${critical.join(', ')}. Read signer.warnings in result.json first.`;
   const isWrong = critical.some((code) => saysWrong({ code }));
-  const wrong = isWrong && `Don't use this answer: a known fault of an earlier release makes it wrong. ${ASK_AGAIN}`;
+  const wrong =
+    isWrong && `Don't use this answer: a known fault of an earlier release may have made it wrong. ${ASK_AGAIN}`;
   const place = `The verified answer is in Secret ${answerName(metadata.name)}. It was asked at ${rfc3339(step.signedAtMs)}.`;
   const outside = outsideWindow(step.warnings);
   const cause = outside && (outside.isWhole || warned) && outside.text;

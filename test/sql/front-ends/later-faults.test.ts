@@ -54,6 +54,6 @@ test("a study's folder marks its wrong step, and the study asks only that step a
   group.settles = () => false;
   onTestFinished(() => void (group.settles = () => true));
   const { err } = await group.run(['study', '-f', file, '--out', out]);
-  expect(err).toContain('makes their stored answers wrong: touched.');
+  expect(err).toContain('may have made their stored answers wrong: touched.');
   expect(group.created.map(({ metadata }) => metadata.name.split('-')[1])).toEqual(['touched', 'untouched', 'touched']);
 });

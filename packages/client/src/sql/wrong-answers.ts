@@ -61,7 +61,7 @@ const wrongNote = (
   const causes = faults.map((fault) => KNOWN_FAULTS[fault].wrong).join(' ');
   return noteOf(
     'wrong-answer',
-    `Don't use ${part} of task/${metadata.name}: a known fault of an earlier release makes such results wrong. ${causes} Ask it again, which pays for a new ${kind}.`,
+    `Don't use ${part} of task/${metadata.name}: a known fault of an earlier release can make such results wrong. ${causes} Ask it again, which pays for a new ${kind}.`,
   );
 };
 

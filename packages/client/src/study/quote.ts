@@ -296,7 +296,7 @@ const repeatedSteps = (steps: readonly StepQuote[], runs: readonly Run[]): Note[
   const names = steps
     .filter(({ step, orders }) => orders.length > 0 && runs.some((run) => run.step === step.name && run.isWrong))
     .map(({ step }) => step.name);
-  const text = `These steps are asked and paid for again, because a known fault of an earlier release makes their stored answers wrong: ${names.join(', ')}.`;
+  const text = `These steps are asked and paid for again, because a known fault of an earlier release may have made their stored answers wrong: ${names.join(', ')}.`;
   return names.length > 0 ? [noteOf('steps-repeated', text)] : [];
 };
 
