@@ -8,6 +8,7 @@ import { connect } from '@scs/client';
 import { loadGenesis } from '@scs/client/cluster';
 import { readSavedResult } from '@scs/client/internal/result/saved-result.ts';
 import { faultNotesOf } from '@scs/client/internal/sql/wrong-answers.ts';
+import { withTableFile } from '@scs/client/internal/tables/table-file.ts';
 import { PRESENTATION } from '@scs/client/internal/task/annotation.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { renewalOf, reviewRequest } from '@scs/client/sql';
@@ -86,6 +87,18 @@ describe('a text is judged against the planner that made its Task', async () => 
       ['the answer to statement 3'],
     ],
   ])('%s', async (_, spec, planners, expected) => expect(await notesOn(spec, planners)).toEqual(expected));
+});
+
+test("a fit's feature that looks beyond the start of a long text is marked", async () => {
+  const file = 'table: p\nrows: one-per-subject\ncolumns: { note: { type: text, long: true }, died: boolean }';
+  const tables = withTableFile(file, 'tables.yaml', 'CatalogueInvalid');
+  const { metadata, spec } = (await readSavedResult(at('left-join.saved'))).task;
+  const codesOf = async (pattern: string): Promise<string[]> => {
+    const sql = `SELECT subject, note LIKE '${pattern}' AS smoker, died FROM p`;
+    const task = { metadata, spec: { ...spec, sql, fit: { kind: 'logistic', label: 'died' } as const } };
+    return (await faultNotesOf(task, () => Promise.resolve(tables))).map(({ code }) => code);
+  };
+  expect([await codesOf('%smoker%'), await codesOf('smoker%')]).toEqual([['wrong-answer'], []]);
 });
 
 const covers = (approvals: readonly StatementRequest[], { spec }: Pick<Task, 'spec'>): boolean =>

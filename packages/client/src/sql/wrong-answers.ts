@@ -7,8 +7,8 @@ import {
   KNOWN_FAULTS,
   parseStatements,
   planAudience,
+  planFit,
   planReport,
-  planRows,
   Refusal,
   SqlError,
   type KnownFault,
@@ -44,7 +44,7 @@ const faultsByStatement = ({ sql = '', audience, fit }: TaskSpec, catalogue: Cat
   const plan = (text: string): unknown => {
     const source = { text, name: 'spec.sql' };
     if (audience) return planAudience(source, audience, catalogue, postgres);
-    return fit ? planRows(source, catalogue, postgres) : planReport(source, catalogue, postgres);
+    return fit ? planFit(source, fit, catalogue, postgres) : planReport(source, catalogue, postgres);
   };
   let texts = [sql];
   if (!audience && !fit) faultsMetBy(() => (texts = parseStatements(sql, postgres).map(({ text }) => text)));
