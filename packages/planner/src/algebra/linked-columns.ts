@@ -141,5 +141,7 @@ export const withLinked = (
   const { operator } = relation;
   if (operator.op === 'scan') return readAtScan(request, operator);
   if (operator.op === 'project') return carryThroughProject(request, operator);
+  // The rows of a union come from two scans, and only one of them would gain the columns.
+  if (operator.op === 'union') return undefined;
   return carryByName(request);
 };

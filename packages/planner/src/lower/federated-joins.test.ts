@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
-import { expectRefusal, planned } from '../testing/few-rows.ts';
+import { withTableFile } from '@scs/client/internal/tables/table-file.ts';
+import { planReport } from '../plan-report.ts';
+import { expectRefusal, planned, postgres } from '../testing/few-rows.ts';
 
 // The answers of these joins are tested in split-join.test.ts.
 test.each([
@@ -41,4 +43,26 @@ test("the merged column of a FULL JOIN has both sides' values", () => {
   const from = 'sale FULL JOIN (SELECT email, wave + 5 AS size FROM contact) c USING (email, size)';
   const { aggregates } = planned(`SELECT count(*) FROM ${from} WHERE size IN (1, 6) GROUP BY size`);
   expect(aggregates[0]!.dimensions[0]!.cells).toEqual(['1', '6']);
+});
+
+test('no link is followed from the rows of a FULL JOIN, which come from two scans', () => {
+  const tables = withTableFile(
+    `table: sale
+links: { item: item }
+columns: { item: integer, email: { identifier: email } }
+---
+table: item
+rows: without-people
+key: item
+columns: { item: integer, cost: integer }
+---
+table: contact
+columns: { email: { identifier: email, joins: [sale] }, wave: [1, 2] }`,
+    'tables.yaml',
+    'CatalogueInvalid',
+  );
+  const plan = (from: string) => planReport({ text: `SELECT sum(cost) FROM ${from}`, name: 'it' }, tables, postgres);
+  expect(() => plan('contact FULL JOIN sale USING (email) JOIN item USING (item)')).toThrow('has no people');
+  const linkedFirst = 'contact FULL JOIN (SELECT email, cost FROM sale JOIN item USING (item)) s USING (email)';
+  expect(plan(linkedFirst).join).toBeDefined();
 });
