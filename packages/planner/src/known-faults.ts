@@ -124,6 +124,11 @@ export const KNOWN_FAULTS = {
     lastPlanner: 8,
     wrong: "Across Vaults, `<`, `min` and the like put a Vault's name after all texts that the statement names.",
   },
+  declaredChoices: {
+    lastPlanner: 8,
+    wrong:
+      "`min`, `least` and the like did not ignore the case of a `citext`. There and in `coalesce` or `CASE`, a constant such as `'9:00'` did not match a `time`, `uuid` or `char` in another spelling.",
+  },
 } as const satisfies Record<string, FaultRow>;
 
 export type KnownFault = keyof typeof KNOWN_FAULTS;

@@ -24,6 +24,11 @@ test.each([
     "login::text, login || 'x', split_part(login, '-', 1), concat(login, 'x'), coalesce(login, 'x')",
     'Ann-B,Ann-Bx,Ann,Ann-Bx,ann-b',
   ],
+  ["least(login, 'BO'), greatest(team, 'green'), least(team, 'zinc'), least(login, 'bo')", 'ann-b,red,red,ann-b'],
+  [
+    "least(slot, '8:30'), coalesce(nullif(code, 'a'), 'b ') = 'b', CASE WHEN false THEN slot ELSE '9:00' END = slot",
+    '08:30:00,t,t',
+  ],
   ["slot = '9:00', slot < time '9:30', slot = slot, code = 'a  ', plain = 'ann-b '", 't,t,t,t,f'],
   ["octet_length(code), length(code), length(concat_ws('-', code, plain)), length(format('%s', code))", '12,1,18,12'],
   ["code LIKE 'a %', code NOT LIKE 'a', code LIKE '%a', code LIKE 'a_%', code ~ 'a$'", 't,t,f,t,f'],

@@ -2,6 +2,7 @@
 import type { A_Expr, Node } from 'libpg-query';
 import { noteOf, quoteLiteral } from '@scs/protocol/core';
 import { as, integerNode, lastName, nameNodes } from '../../postgres/syntax-tree.ts';
+import { meetsFault } from '../../known-faults.ts';
 import { Refusal } from '../../refusal.ts';
 import { queryAt } from '../sources.ts';
 import {
@@ -152,6 +153,25 @@ const citextComparisons: Rule = (node, typing) => {
   return withOperands(node, compared, (one) => (ignoresCase ? callNode('lower', one) : asSpelled(one)));
 };
 
+/** Whether the texts have the same order by their bytes as without case. */
+const sortsWithoutCase = (texts: readonly string[]): boolean =>
+  texts.toSorted().every((text, i, sorted) => text.toLowerCase() <= (sorted[i + 1] ?? text).toLowerCase());
+
+/** `least`, `min` and the like order a citext without case, so 'ann' comes before 'BO'. */
+const citextExtremes: Rule = (node, typing) => {
+  const operands = isExtreme(node) ? operandsOf(node) : [];
+  const column = operands.find((one) => isCitext(one, typing));
+  if (!column) return undefined;
+  const type = typing.types.get(column)!;
+  const literals = operands.flatMap((operand) => textIn(operand) ?? []);
+  const isRightAsSpelled = hasOneSpellingEach(type)
+    ? sortsWithoutCase([...type.values!, ...literals])
+    : literals.every((text) => text === text.toLowerCase());
+  if (isRightAsSpelled) return undefined;
+  meetsFault('declaredChoices');
+  return withOperands(node, operands, (operand) => callNode('lower', operand));
+};
+
 /** LIKE becomes ILIKE, and ~ becomes ~*. */
 const caselessMatch = (match: A_Expr): Node => {
   if (match.kind === 'AEXPR_SIMILAR')
@@ -178,20 +198,23 @@ const citextOperands: Rule = (node, typing) => {
 };
 
 /** A constant beside these types is spelled as the stored values are: '9:00' is '09:00:00'. */
-const constants: Rule = (node, typing) => {
-  const operands = comparedIn(node);
-  const declared = typeAmong(operands, typing)?.sqlType ?? '';
-  const family = ['char', 'time', 'uuid'].find((prefix) => declared.startsWith(prefix));
-  if (!family) return undefined;
-  // A cast to char would keep one character, and bpchar has any length.
-  const type = family === 'char' ? 'bpchar' : family;
-  return withOperands(node, operands, (operand) => {
-    const text = textIn(as('TypeCast', operand)?.arg ?? operand);
-    if (text === undefined) return operand;
-    const { rows } = queryAt(typing.postgres, `SELECT ${quoteLiteral(text)}::${type}::text`, operand);
-    return textNode(rows[0]![0]!, operand);
-  });
-};
+const constantsAmong =
+  (operandsIn: (node: Node) => Node[], onChange?: () => void): Rule =>
+  (node, typing) => {
+    const operands = operandsIn(node);
+    const declared = typeAmong(operands, typing)?.sqlType ?? '';
+    const family = ['char', 'time', 'uuid'].find((prefix) => declared.startsWith(prefix));
+    if (!family) return undefined;
+    // A cast to char would keep one character, and bpchar has any length.
+    const type = family === 'char' ? 'bpchar' : family;
+    return withOperands(node, operands, (operand) => {
+      const text = textIn(as('TypeCast', operand)?.arg ?? operand);
+      if (text === undefined) return operand;
+      const spelled = queryAt(typing.postgres, `SELECT ${quoteLiteral(text)}::${type}::text`, operand).rows[0]![0]!;
+      if (spelled !== text) onChange?.();
+      return textNode(spelled, operand);
+    });
+  };
 
 /** Every operator that begins with ~ or !~. */
 const MATCH_OPERATOR = /^!?~/;
@@ -220,7 +243,9 @@ export const TEXT_RULES = [
   byteOrder,
   citextColumns,
   citextComparisons,
+  citextExtremes,
   citextOperands,
-  constants,
+  constantsAmong(comparedIn),
+  constantsAmong(alternativesIn, () => meetsFault('declaredChoices')),
   padding,
 ];
