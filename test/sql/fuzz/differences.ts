@@ -5,7 +5,7 @@
 import { TODAY } from './givens.ts';
 import { sql, type Part, type Sql } from './sql.ts';
 
-/** `nine` fails where SCS would saturate, so that such a statement is not compared. */
+/** `nine` fails where SCS would saturate, so that such a statement is not compared. It divides by zero for that. */
 export const ORACLE_FUNCTIONS = `
   CREATE FUNCTION nine(x numeric) RETURNS numeric IMMUTABLE RETURN CASE
     WHEN abs(x) > 1e9 THEN x / (x - x) WHEN x = round(x, 9) THEN x ELSE round(x, 9) END;
@@ -23,6 +23,7 @@ const ORACLE_FORMS = {
   /** Division by zero gives NULL within a person. */
   divisor: (written: Part) => sql`nullif(${written}, 0)`,
   /** `ln` and `sqrt` give NULL where PostgreSQL fails. */
+  radicand: (written: Part) => sql`CASE WHEN ${written} >= 0 THEN ${written} END`,
   positive: (written: Part) => sql`CASE WHEN ${written} > 0 THEN ${written} END`,
   /** A cast of a malformed text gives NULL. */
   numeral: (written: Part) => sql`number_or_null(${written}, 'numeric')`,
@@ -30,7 +31,7 @@ const ORACLE_FORMS = {
   total: (written: Part) => sql`coalesce(${written}, 0)`,
   /** An aggregate over nobody is suppressed. */
   suppressed: (written: Part) => sql`CASE WHEN count(*) > 0 THEN ${written} END`,
-  /** Unless a subquery of keys matches on the person, a NULL among them does not count, and it is never empty. */
+  /** Unless a subquery of keys matches on the person, a NULL among them does not count, and it is never empty. Nobody has the key ''. */
   keys: (written: Part) => sql`SELECT k FROM (${written}) keys (k) WHERE k IS NOT NULL UNION ALL SELECT ''`,
   /** `current_date` is the day of asking. */
   today: () => sql`DATE '${TODAY}'`,
@@ -42,7 +43,7 @@ const ORACLE_FORMS = {
 
 export type Difference = keyof typeof ORACLE_FORMS;
 /** After the aggregation across people, PostgreSQL itself computes, and these don't apply. */
-export const WITHIN_A_PERSON = new Set<Difference>(['fraction', 'divisor', 'positive', 'numeral']);
+export const WITHIN_A_PERSON = new Set<Difference>(['fraction', 'divisor', 'radicand', 'positive', 'numeral']);
 export const isDifference = (name: string): name is Difference => Object.hasOwn(ORACLE_FORMS, name);
 
 /** A form that only SCS has, with the plain SQL that it stands for. */

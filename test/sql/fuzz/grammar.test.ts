@@ -17,6 +17,8 @@ test("each statement gives PostgreSQL's answer, or is refused", { timeout: 300_0
   // A planner that refused everything would pass the test above.
   const agreed = all.filter(({ outcome }) => outcome === 'agreed');
   expect(agreed.length).toBeGreaterThan(all.length / 2);
+  // A mistake in an oracle's form would make its statements invalid.
+  expect(all.filter(({ outcome }) => outcome === 'invalid').length).toBeLessThan(all.length / 8);
   expect(new Set(agreed.map(({ purpose }) => purpose))).toEqual(new Set(['report', 'join', 'audience', 'fit']));
 });
 

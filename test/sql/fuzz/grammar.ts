@@ -131,8 +131,9 @@ const DECIMAL = [
 
 /** These flow only into sums and outputs, where an error in the last digit stays small. */
 const APPROXIMATE = [
-  '{ln|log|log10|sqrt}({positive:{decimal}})',
-  '{ln|sqrt}({positive:{integer}})',
+  '{ln|log|log10}({positive:{decimal}})',
+  'ln({positive:{integer}})',
+  'sqrt({radicand:{decimal}})',
   'log(2, {positive:({decimal})::numeric})',
   'exp(least({decimal}, 3))',
   'power(abs({decimal}), {0.5|1.5})',

@@ -157,6 +157,9 @@ const aggregation = (draw: Draw, depth: number, isLast = false): Result => {
     if (chance(0.3)) return { type: 'approximate', sql: measure(scope, rows, false) };
     return { type: 'integer', sql: chance(0.8) ? measure(scope, rows, true) : expression('integer', cells, 1) };
   });
+  // Without a key or an aggregate, the SELECT would show single rows.
+  if (keys.length === 0 && !measures.some((one) => textsOf(one.sql).oracle.includes('count(*) > 0')))
+    measures.push({ type: 'integer', sql: measure(scope, rows, true) });
   if (keys.length > 0 && chance(0.15)) measures.push({ type: 'integer', sql: cellWindow(cells) });
   if (cells.columns.length > 0 && chance(0.05))
     measures.push({ type: 'integer', sql: sql`grouping(${pick(cells.columns).sql})` });

@@ -108,6 +108,9 @@ const COMPARISONS: Readonly<
     const { columns, rows } = await system.fit(text, fit);
     return (truth) => {
       const places = columns.map(({ name }) => truth.columns.findIndex((other) => other.name === name));
+      // Only a predictor and a formula may leave out a column.
+      if (fit.kind !== 'predictor' && !fit.formula && places.length !== truth.columns.length - 1)
+        return 'SCS lacks a column';
       const types = places.map((place) => truth.columns[place]!.type);
       const ours = rows.map((row) => row.map((value, i) => (types[i] === BOOLEAN ? (value?.[0] ?? null) : value)));
       // A predictor reads the day of a timestamp.
