@@ -33,8 +33,9 @@ const STATISTICS = [
   'avg({decimal})',
   'avg({approximate})',
   'avg(extract(epoch FROM {interval}) / 3600)',
-  '{stddev|variance|stddev_pop|var_pop}({integer})',
-  '{covar_pop|covar_samp|regr_slope|regr_intercept|corr}({small}, {integer})',
+  // The joiner rounds a person's part to 24 bits of its bound, which would hide a small spread of large numbers.
+  '{stddev|variance|stddev_pop|var_pop}(({integer}) % 100)',
+  '{covar_pop|covar_samp|regr_slope|regr_intercept|corr}({small}, ({integer}) % 100)',
 ];
 
 /** An aggregate across people. It is `exact` if it has no rounding error. */
