@@ -7,8 +7,8 @@
  *   value0, value1, ...       the measures
  *   shown0, shown1, ...       the same, but they stay as they are while intervals are simulated
  */
-import type { ColumnRef, FuncCall, Node, SelectStmt } from 'libpg-query';
-import { as, columnNode, rewrite, targetsOf } from '../postgres/syntax-tree.ts';
+import type { ColumnRef, FuncCall, Node, SelectStmt, WindowDef } from 'libpg-query';
+import { as, columnNode, findOwn, rewrite, targetsOf } from '../postgres/syntax-tree.ts';
 import { othersLast } from './searched-dimensions.ts';
 import type { Block, OutputColumn } from '../model.ts';
 import { aggregateCalls } from '../lower/per-person-aggregates.ts';
@@ -99,19 +99,32 @@ const constantSql = (reference: ColumnRef, scope: Scope): string => {
 
 type Replacer = (node: Node) => Node | undefined;
 
+/** The items of PARTITION BY and ORDER BY in the SELECT's windows. PostgreSQL matches even a constant there with a key. */
+const windowKeysOf = ({ targetList, sortClause, windowClause = [] }: SelectStmt): Set<Node | undefined> => {
+  const inCalls = findOwn('FuncCall', [targetList, sortClause]).map(({ over }) => over);
+  const windows = [...inCalls, ...windowClause.map((node) => as('WindowDef', node))];
+  const itemsOf = ({ partitionClause = [], orderClause = [] }: WindowDef = {}) => [
+    ...partitionClause,
+    ...orderClause.map((item) => as('SortBy', item)?.node),
+  ];
+  return new Set(windows.flatMap((window) => itemsOf(window)));
+};
+
 /** Replaces keys and aggregates by the columns of the table of cells. */
 const overCells = (
   { block, keys, labels, measureOf, ofIntervals }: CellTable,
+  select: SelectStmt,
   scope: Scope,
   prefix: 'value' | 'shown',
 ): Replacer => {
+  const windowKeys = windowKeysOf(select);
   const prints = keys.map(({ node }) => fingerprint(node, scope.bindings));
   const keyIndex = (node: Node): number => prints.indexOf(fingerprint(node, scope.bindings));
   return (node) => {
     if ('SelectStmt' in node) return node;
     if ('A_Const' in node) {
       // A constant of GROUP BY is NULL in the grouping sets that leave it out.
-      const index = keys.findIndex((key) => key.node === node);
+      const index = windowKeys.has(node) ? keyIndex(node) : keys.findIndex((key) => key.node === node);
       if (index < 0 || block.groupings.every((grouping) => grouping.keys.includes(index))) return node;
       meetsFault('groupingSetKeys');
       return columnNode(CELLS, `key${index}`);
@@ -163,9 +176,9 @@ export const selectOverCells = (
   const { context } = scope;
   const { block, keys, freeTexts } = table;
   const { havingClause, sortClause, windowClause, distinctClause, ...kept } = afterGrouping(select, block);
-  const withValues = overCells(table, scope, 'value');
+  const withValues = overCells(table, select, scope, 'value');
   // HAVING and ORDER BY read the shown values, so that a simulation keeps the same rows.
-  const withShown = overCells(table, scope, 'shown');
+  const withShown = overCells(table, select, scope, 'shown');
   const sortKey = (node: Node): Node => {
     const target = namedTarget(node, targets);
     if (distinctClause) return target ? node : rewrite(node, withValues);
