@@ -27,8 +27,8 @@ import {
   integer,
   isDay,
   isNumber,
-  isTrue,
   isWhole,
+  isTrue,
   literal,
   misusedIdentity,
   not,
@@ -204,13 +204,23 @@ const distinctFrom = (node: Node, { kind, lexpr, rexpr }: A_Expr, scope: Scope):
   return booleanValue(kind === 'AEXPR_DISTINCT' ? not(same) : same);
 };
 
+/** PostgreSQL compares two whole numbers, or a date with a time, without a cast. So NULLIF keeps its first type there. */
+const keepsOwnType = (given: Value, widened: Value): boolean => {
+  const needsNoCast = given.type === 'date' || (isWhole(given.type) && isWhole(widened.type));
+  if (!needsNoCast || given.type === widened.type) return false;
+  meetsFault('nullIfTypes');
+  return true;
+};
+
 const nullIf = (node: Node, { lexpr, rexpr }: A_Expr, scope: Scope): Value => {
-  const [left, right] = unify([translate(lexpr!, scope), translate(rexpr!, scope)], scope, node) as [Value, Value];
+  const given = translate(lexpr!, scope);
+  const [left, right] = unify([given, translate(rexpr!, scope)], scope, node) as [Value, Value];
   // People write NULLIF(x, 0) out of habit. If x's listed values lack 0, no test is needed.
   const isNeverZero = isNumber(left.type) && left.source?.values?.includes('0') === false;
   if (constantIn(right.expression) === '0' && isNeverZero) return left;
   const isEqual = compare('=', left, right, scope, node);
-  return { ...left, expression: call('case', isEqual, constant(planType(left.type), null), left.expression) };
+  const kept = keepsOwnType(given, left) ? given : left;
+  return { ...kept, expression: call('case', isEqual, constant(planType(kept.type), null), kept.expression) };
 };
 
 /** Translates an operator that a plan has itself. Undefined leaves it to `evaluate`. */
