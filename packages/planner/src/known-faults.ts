@@ -129,6 +129,16 @@ export const KNOWN_FAULTS = {
     wrong:
       "`min`, `least` and the like did not ignore the case of a `citext`. There and in `coalesce` or `CASE`, a constant such as `'9:00'` did not match a `time`, `uuid` or `char` in another spelling.",
   },
+  nullIfTypes: {
+    lastPlanner: 8,
+    wrong:
+      '`nullif` took the wider type of its second argument, so a date became a time, and a sum divided with a fraction.',
+  },
+  mixedSums: {
+    lastPlanner: 8,
+    wrong:
+      'A sum that mixes a column of `sqlType: integer` with another integer, such as a cast, divided with a fraction.',
+  },
 } as const satisfies Record<string, FaultRow>;
 
 export type KnownFault = keyof typeof KNOWN_FAULTS;

@@ -10,6 +10,7 @@ import { worldOf } from './world.ts';
 
 const SEEDS = Number(process.env['SCS_TEST_STATEMENTS'] ?? soak({ short: 200, long: 2000 }));
 const FIRST = Number(process.env['SCS_SEED'] ?? 1) * 1_000_000;
+const FIT = { kind: 'linear', label: 'y' } as const;
 
 test("each statement gives PostgreSQL's answer, or is refused", { timeout: 300_000 + SEEDS * 2000 }, async () => {
   const all = await Array.fromAsync(trials(Array.from({ length: SEEDS }, (_, i) => FIRST + i)));
@@ -22,11 +23,23 @@ test("each statement gives PostgreSQL's answer, or is refused", { timeout: 300_0
   expect(new Set(agreed.map(({ purpose }) => purpose))).toEqual(new Set(['report', 'join', 'audience', 'fit']));
 });
 
+test('forms that the grammar seldom draws agree', async () => {
+  const world = worldOf(1209);
+  using system = await System.of(world);
+  await using oracle = await oracleOf(world);
+  for (const text of [
+    'SELECT sum(pulse * 2) / count(*), 100 / sum(pulse + n::int), 100 / sum(pulse::bigint) FROM lab',
+    "SELECT count(*) FROM lab WHERE least(login, 'BO') = 'BO' OR greatest(opens, '9:00') = '09:00'",
+  ]) {
+    const verdict = await verdictOn({ scs: text, oracle: text }, { purpose: 'report', fit: FIT }, system, oracle);
+    expect(verdict, text).toEqual({ outcome: 'agreed', hasValues: true });
+  }
+});
+
 test('a wrong answer is noticed for each purpose, and shrinks to its cause', async () => {
   const world = worldOf(1);
   using system = await System.of(world);
   await using oracle = await oracleOf(world);
-  const fit = { kind: 'linear', label: 'y' } as const;
   // This oracle reads another condition, as if the planner had made a mistake.
   const other = Object.assign((text: string) => oracle(text.replace('p.age > 1', 'p.age > 45')), oracle);
   const mistaken = ofKind('boolean', 'p.age > 1');
@@ -39,7 +52,7 @@ test('a wrong answer is noticed for each purpose, and shrinks to its cause', asy
     fit: sql`SELECT ${subject}, coalesce(p.member, false) AS x, p.age AS y FROM person p${where}`,
   };
   const differs = (purpose: keyof typeof trees) => async (texts: Texts) =>
-    (await verdictOn(texts, { purpose, fit }, system, other)).outcome === 'differed';
+    (await verdictOn(texts, { purpose, fit: FIT }, system, other)).outcome === 'differed';
   for (const purpose of ['report', 'join', 'audience', 'fit'] as const)
     expect(await differs(purpose)(textsOf(trees[purpose])), purpose).toBe(true);
   expect((await shrunk(trees.report, differs('report'))).scs).toBe(

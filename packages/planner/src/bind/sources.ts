@@ -155,12 +155,16 @@ const SQL_TYPES: Readonly<Record<ColumnType, SqlType>> = {
   key: 'key',
 };
 
+/** The width of a whole number shows in its sum, which divides with a fraction only for a bigint. */
+const sqlTypeOf = ({ type, attribute }: TableColumn): SqlType =>
+  type === 'integer' && attribute.sqlType === 'integer' ? 'integer' : SQL_TYPES[type];
+
 const expressionOf = ({ name, type, attribute: { period } }: TableColumn): Expression =>
   period && type === 'date' ? { op: 'dateTrunc', period, value: column(name) } : column(name);
 
 export const columnsOf = ({ columns }: Table): Binding[] =>
   columns.flatMap((source: NamedColumn) => {
-    const value = { expression: expressionOf(source), type: SQL_TYPES[source.type], unit: source.unit, source };
+    const value = { expression: expressionOf(source), type: sqlTypeOf(source), unit: source.unit, source };
     return (source.calledAs ?? [source.name]).map((name) => ({ name, value }));
   });
 

@@ -3,7 +3,8 @@
  * itself has only 64-bit integers and decimals. Each rule returns a new node, or undefined.
  */
 import type { Node } from 'libpg-query';
-import { as } from '../../postgres/syntax-tree.ts';
+import { meetsFault } from '../../known-faults.ts';
+import { as, walk } from '../../postgres/syntax-tree.ts';
 import { calledIn, castIn, castNode, comparedIn, operandsOf, operatorIn, withOperands } from './expression-nodes.ts';
 import { isFloat, typeAmong, type Rule } from './typing.ts';
 
@@ -17,14 +18,16 @@ const fractions: Rule = (node, { types }) => {
   return decimals.length > 0 ? withOperands(node, decimals, (operand) => castNode(operand, 'numeric')) : undefined;
 };
 
-/**
- * Casts the argument of sum() to integer if the statement has a division. The planner would take
- * the column for a bigint, whose sum divides with a fraction. The sum of an integer does not.
- */
-const wholeSums: Rule = (node, typing) => {
+const INTEGER_CAST = /^int[24]$/;
+
+/** Rewrites nothing. It records the sums that mix a declared integer with a computed one, in a statement that divides. */
+const mixedSums: Rule = (node, typing) => {
   const operands = calledIn(node) === 'sum' && typing.divides ? operandsOf(node) : [];
-  if (typeAmong(operands, typing)?.sqlType !== 'integer') return undefined;
-  return withOperands(node, operands, (operand) => castNode(operand, 'int4'));
+  const parts = walk(operands) as Node[];
+  const hasDeclared = parts.some((part) => typing.types.get(part)?.sqlType === 'integer');
+  const hasComputed = parts.some((part) => INTEGER_CAST.test(castIn(part)) || calledIn(part).endsWith('length'));
+  if (hasDeclared && hasComputed && !typeAmong(operands, typing)) meetsFault('mixedSums');
+  return undefined;
 };
 
 /** A float rounds its halves to even. */
@@ -54,4 +57,4 @@ const comparedReals: Rule = (node, typing) => {
     : undefined;
 };
 
-export const NUMBER_RULES = [fractions, wholeSums, roundedFloats, comparedReals];
+export const NUMBER_RULES = [fractions, mixedSums, roundedFloats, comparedReals];

@@ -36,7 +36,7 @@ for (const sql of [
 test.each([
   "SELECT tier > 'low', tier BETWEEN 'mid' AND 'high', least(tier, 'mid'), tier::text > 'low' FROM #",
   "SELECT coalesce(tier, 'low') < 'high', CASE WHEN units > 1 THEN tier END < 'high', nullif(tier, 'mid') < 'high' FROM #",
-  'SELECT min(tier), max(tier), sum(units * 2) / count(*), sum(units::int8) / 2 FROM #',
+  'SELECT min(tier), max(tier) FROM #',
   'SELECT units, rank() OVER w FROM # WINDOW w AS (ORDER BY tier DESC) ORDER BY "Sale Line".tier',
   'SELECT tier AS "Units", count(*) FROM # GROUP BY "Units" ORDER BY "Units"',
   'SELECT DISTINCT s.tier FROM # s ORDER BY s.tier LIMIT 2',
