@@ -67,7 +67,7 @@ const THREE = `WITH a AS ${PER_PERSON('spend > 2800')}, b AS ${PER_PERSON("categ
 
 test.each([
   'SELECT DISTINCT category FROM purchase ORDER BY 1',
-  "SELECT 7 / sum(nullif(1, quantity)), sum(nullif(purchase_day, timestamp '2017-01-02') - DATE '2017-01-01') FROM purchase",
+  'SELECT 7 / sum(nullif(1, quantity)) FROM purchase',
   'SELECT 1 AS k, sum(count(*)) OVER (PARTITION BY 1), count(*) + 1 FROM purchase GROUP BY ROLLUP (1)',
   `SELECT b.category, count(DISTINCT a.subject), count(DISTINCT b.basket) FROM purchase a JOIN purchase b
      ON a.subject = b.subject AND a.basket = b.basket WHERE a.category = 'COFFEE' AND b.category <> 'COFFEE' GROUP BY 1`,

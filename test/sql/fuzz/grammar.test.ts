@@ -29,6 +29,7 @@ test('forms that the grammar seldom draws agree', async () => {
   await using oracle = await oracleOf(world);
   for (const text of [
     'SELECT sum(pulse * 2) / count(*), 100 / sum(pulse + n::int), 100 / sum(pulse::bigint) FROM lab',
+    "SELECT sum(nullif(day, timestamp '2020-01-01') - DATE '2020-01-01') FROM visit",
     "SELECT count(*) FROM lab WHERE least(login, 'BO') = 'BO' OR greatest(opens, '9:00') = '09:00'",
   ]) {
     const verdict = await verdictOn({ scs: text, oracle: text }, { purpose: 'report', fit: FIT }, system, oracle);

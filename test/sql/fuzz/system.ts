@@ -108,7 +108,7 @@ export type Cell = string | null | { readonly low: number; readonly high: number
 
 export interface ReportAnswer extends Pick<Answer, 'columns'> {
   readonly rows: readonly (readonly Cell[])[];
-  /** Set if the answer says that it left something out, such as the rows beyond a join's limit. */
+  /** Set if the answer says that it left something out, such as the rows beyond a join's limit, or the texts in `(other)`. */
   readonly isMarked: boolean;
 }
 
@@ -184,7 +184,7 @@ export class System implements Disposable {
       rows: rows.map((row) =>
         row.map(({ text: value, interval }, i) => (value && isPercentile(i) && interval) || value),
       ),
-      isMarked: (clipped?.value ?? 0) > 0,
+      isMarked: (clipped?.value ?? 0) > 0 || rows.flat().some((value) => value.text === '(other)'),
     };
   }
 

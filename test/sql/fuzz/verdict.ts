@@ -114,7 +114,9 @@ const COMPARISONS: Readonly<
       const types = places.map((place) => truth.columns[place]!.type);
       const ours = rows.map((row) => row.map((value, i) => (types[i] === BOOLEAN ? (value?.[0] ?? null) : value)));
       // A predictor reads the day of a timestamp.
-      const read = truth.rows.map((row) => places.map((place) => row[place]?.replace(/^([\d-]{10}) .*/, '$1') ?? null));
+      const dayOf = (text: string | null, i: number) =>
+        TIME_TYPES.has(types[i]!) ? (text?.slice(0, 10) ?? null) : text;
+      const read = truth.rows.map((row) => places.map((place, i) => dayOf(row[place] ?? null, i)));
       // A regression leaves out each person with a NULL.
       const theirs = read.filter((row) => fit.kind === 'predictor' || !row.includes(null));
       return differenceOf(
