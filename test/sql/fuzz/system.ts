@@ -176,7 +176,10 @@ export class System implements Disposable {
       return { vault, domain: own[0]!, tables: own, snapshot: this.#records.snapshots.get(vault) };
     });
     const group = new LocalGroup({ catalogue: this.#catalogue, policy: POLICY, vaults });
-    const { columns, rows, clipped } = (await group.truth(report, this.#postgres))[0]!;
+    const result = (await group.truth(report, this.#postgres))[0]!;
+    // An aggregate of intervals gives a further column of days, at the end.
+    const columns = result.columns.filter(({ name }) => !name.endsWith('[days]'));
+    const rows = result.rows.map((row) => row.slice(0, columns.length));
     // A percentile is read from a histogram, so its answer is the range of its bins.
     const isPercentile = (i: number): boolean => columns[i]!.name.startsWith('p');
     return {
@@ -184,7 +187,7 @@ export class System implements Disposable {
       rows: rows.map((row) =>
         row.map(({ text: value, interval }, i) => (value && isPercentile(i) && interval) || value),
       ),
-      isMarked: (clipped?.value ?? 0) > 0 || rows.flat().some((value) => value.text === '(other)'),
+      isMarked: (result.clipped?.value ?? 0) > 0 || rows.flat().some((value) => value.text === '(other)'),
     };
   }
 
