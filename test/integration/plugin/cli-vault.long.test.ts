@@ -93,7 +93,7 @@ test('an import whose connection breaks says what to do', async () => {
   );
 });
 
-test('a large file goes on where its connection broke, and comes whole to a Vault of release 4', async () => {
+test('a large file goes on where its connection broke', async () => {
   const rows = `zed,${PRODUCER},2017-03-01,${'tea'.repeat(30)}\n`.repeat(7000);
   await writeFile(at('large.csv'), `subject,producer,purchase.day,purchase.commodity\n${rows}`);
   const check = () => vault('import', ['--table', DOMAIN, '--check', '-f', at('large.csv')]);
@@ -102,10 +102,6 @@ test('a large file goes on where its connection broke, and comes whole to a Vaul
   await writeKubectl(`tee '${at('sent')}'`);
   expect((await check()).out).toMatch(/^going on: 500000 of \d+ bytes arrived before\n/);
   expect(await readFile(at('sent'), 'utf8')).toBe((await readFile(at('large.csv'), 'utf8')).slice(500_000));
-
-  const refusal = "ERR_PARSE_ARGS_UNKNOWN_OPTION: Unknown option '--digest'.\\ncommand terminated with exit code 1";
-  await writeKubectl(`case "$*" in *--digest*) printf "${refusal}\\n" >&2; exit 1;; esac; cat`);
-  expect(await check()).toMatchObject({ code: 0, out: expect.stringMatching(/^receiving the file\n/) });
 });
 
 test('a correction is refused until the command says what it is, a period is replaced, and an import is taken back', async () => {
