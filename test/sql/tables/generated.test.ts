@@ -24,6 +24,8 @@ const STATED_LIMITS = new RegExp(
   [
     'Within one person, only columns and calendar periods',
     'groupings and joins, above',
+    // Counting the people who lose pairs in a join takes further steps.
+    'more than 32 steps in a row',
     'No value of this meets the conditions',
     "A lookup's key is a text, a number or a date",
     // A window knows the subject of a FULL JOIN by USING, and not as a coalesce of both sides.
