@@ -83,10 +83,8 @@ test('K1, B4, S2: price, noise and budget follow the form, and the manifest is o
   expect(await button('Submit').count()).toBe(0);
 });
 
-test.each([
-  ['Propensity model', 'model-coffee'],
-  ['Eligibility', 'eligibility-coffee'],
-])('the template %s is submitted by keyboard', async (template, name) => {
+test('a template is submitted by keyboard', async () => {
+  const name = 'eligibility-coffee';
   const tabTo = async (text: string): Promise<void> => {
     for (
       let i = 0;
@@ -98,10 +96,9 @@ test.each([
   };
   await go('ask');
   await card('Question').waitFor();
-  await tabTo(template);
+  await tabTo('Eligibility');
   await expectManifest(name);
-  if (template === 'Propensity model') await expectUsable('ask-model');
-  else await page.getByLabel('Epsilon').focus();
+  await page.getByLabel('Epsilon').focus();
   await tabTo('Submit');
   await expect.poll(() => page.url()).toContain(name);
 });

@@ -92,7 +92,7 @@ test("an analyst's console", async () => {
     await expectPlainScreen(page, shows);
   }
   await go('ask');
-  await activate(button('Propensity model'));
+  await activate(button('Eligibility'));
   await expectPlainScreen(page, /Noise.*Submit/s);
 });
 

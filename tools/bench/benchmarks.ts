@@ -425,15 +425,6 @@ export const BENCHMARKS: readonly Benchmark[] = [
     run: async ({ runs, cases }) => (await import('./training/predictor.ts')).predictor(runs, cases),
   }),
   benchmark({
-    name: 'training',
-    summary:
-      'quality of private models and cost of a round, beside Opacus and Flower (installs 6 GB of Python packages)',
-    needs: 'idle machine',
-    full: { runs: 10, hasPeers: true },
-    quick: { runs: 1, hasPeers: false },
-    run: async ({ runs, hasPeers }) => (await import('./training/benchmark.ts')).training(runs, hasPeers),
-  }),
-  benchmark({
     name: 'receipts',
     summary:
       'fields read right, speed and memory, beside Tesseract; takes MADE_UP=COUNT, SROIE=FOLDER and WILDRECEIPT=FOLDER',

@@ -18,7 +18,6 @@ export const RHOS = {
   fits: [0.1],
   'fit-bias': [0.03, 0.1],
   predictor: [0.005],
-  training: [2, 0.5, 0.02, 0.005],
   lookalike: [0.001, 0.005, 0.025, 0.1],
 } as const;
 

@@ -54,25 +54,6 @@ export const starters = {
       `  ${AUDIENCE}`,
     ],
   },
-  propensity: {
-    asks: 'Who is likely to do something? This is the older form of fit predictor.',
-    class: 'train',
-    usage: 'training',
-    body: ({ condition, period }: TemplateValues) => [
-      'model:',
-      '  kind: logistic',
-      '  features: # what the model knows; choose days that the data have',
-      '    - name: active_days',
-      '      kind: days',
-      `      where: [&earlier ${period(1)}]`,
-      '      most: 90',
-      '    - { name: days_away, kind: recency, where: [*earlier], most: 90 }',
-      '  label: # what it predicts: a matching record in a later period',
-      '    where:',
-      `      - ${condition()}`,
-      `      - ${period(0)}`,
-    ],
-  },
 } as const;
 
 export interface Starter {
@@ -85,11 +66,9 @@ export interface Starter {
   readonly minimum: number;
   readonly isFree?: boolean;
   readonly maxEpsilon?: number | undefined;
-  readonly now: Date;
 }
 
-const TRAINING_LIMITS = { epsilon: 1, maxFee: '30' };
-const OTHER_LIMITS = { epsilon: 0.5, maxFee: '10' };
+const LIMITS = { epsilon: 0.5, maxFee: '10' };
 
 const FIELD_WIDTH = 34;
 /** Pads an indented line before its trailing comment, so that the comments line up. */
@@ -101,11 +80,11 @@ const alignComment = (line: string): string =>
  * of task needs.
  */
 export const starterTask = (given: Starter): string => {
-  const { kind, name, namespace, domain: wanted, catalogue, minimum, maxEpsilon = 1, now } = given;
+  const { kind, name, namespace, domain: wanted, catalogue, minimum, maxEpsilon = 1 } = given;
   const starter = starters[kind];
   const domain = catalogue && domainIn(catalogue, wanted);
-  const values = domain ? exampleValues(domain, now) : placeholderValues(wanted, now);
-  const { epsilon, maxFee } = starter.class === 'train' ? TRAINING_LIMITS : OTHER_LIMITS;
+  const values = domain ? exampleValues(domain) : placeholderValues(wanted);
+  const { epsilon, maxFee } = LIMITS;
   const lines = [
     `# ${starter.asks}`,
     '#   kubectl symphony resolve -f FILE         shows cost, error and privacy loss, and spends nothing',

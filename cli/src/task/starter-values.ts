@@ -3,11 +3,9 @@
  * catalogue, and an attribute's groups are the values that a query may select or group by.
  */
 import { groupNames, isWithoutPeople, lineageOf, type Catalogue, type QueryAttribute } from '@scs/protocol/catalogue';
-import { DAY_MS } from '@scs/protocol/core';
 import { printYaml, ScsError } from '@scs/client/core';
 
 const SHOWN_GROUPS = 8;
-const MIN_PERIOD_DAYS = 90;
 
 interface Domain {
   readonly name: string;
@@ -18,11 +16,9 @@ interface Domain {
 export interface TemplateValues {
   readonly domain: string;
   readonly groupBy: string | undefined;
-  /** These three functions throw ScsError if the domain has no suitable attribute. */
+  /** These two functions throw ScsError if the domain has no suitable attribute. */
   readonly condition: () => string;
   readonly number: () => string;
-  /** Returns a condition on the period that ended `ago` periods ago. */
-  readonly period: (ago: number) => string;
 }
 
 /** Returns the wanted domain with its active attributes, or else the domain with the most. */
@@ -74,32 +70,20 @@ const groupCondition = (domain: Domain, groupBy: QueryAttribute | undefined): st
   return `{ attribute: ${chosen.name}, in: [${yamlItems(groups)}] }`;
 };
 
-const periodCondition = (attribute: string, periodDays: number, ago: number, now: Date): string => {
-  const dateBefore = (periods: number): string =>
-    new Date(now.getTime() - periods * periodDays * DAY_MS).toISOString().slice(0, 10);
-  return `{ attribute: ${attribute}, from: "${dateBefore(ago + 1)}", until: "${dateBefore(ago)}" }`;
-};
-
-export const placeholderValues = (domainName: string | undefined, now: Date): TemplateValues => ({
+export const placeholderValues = (domainName: string | undefined): TemplateValues => ({
   domain: domainName ?? 'DOMAIN',
   groupBy: 'ATTRIBUTE',
   condition: () => '{ attribute: ATTRIBUTE, in: [GROUP] }',
   number: () => 'NUMBER',
-  period: (ago) => periodCondition('DAY', MIN_PERIOD_DAYS, ago, now),
 });
 
-export const exampleValues = (domain: Domain, now: Date): TemplateValues => {
+export const exampleValues = (domain: Domain): TemplateValues => {
   const groupBy = domain.attributes.find((attribute) => attribute.groupable && hasGroups(attribute));
   return {
     domain: domain.name,
     groupBy: groupBy?.name,
     condition: () => groupCondition(domain, groupBy),
     number: () => requireAttribute(domain, 'number to measure', ({ measure }) => measure !== undefined).name,
-    period: (ago) => {
-      const day = requireAttribute(domain, 'date', isDay);
-      const periodDays = Math.max(MIN_PERIOD_DAYS, day.granularity.minimumDays ?? 0);
-      return periodCondition(day.name, periodDays, ago, now);
-    },
   };
 };
 

@@ -10,7 +10,7 @@ import { enterprises, withDuckDb, type DemoData } from '../../../tools/demo/data
 import type { SqlAnswer } from '../../../tools/demo/truth.ts';
 import { AGE_GROUPS, expectCounts, TOLERANCE, type CompletedExample, type Example, type Examples } from './example.ts';
 import { predictorExamples } from './predictor.ts';
-import { propensityExamples } from './propensity.ts';
+import { recommendationExamples } from './recommendations.ts';
 import { expectNearTruth } from './sql.ts';
 import { teaFit } from './tea-fit.ts';
 
@@ -146,5 +146,5 @@ export const purchaseExamples: Examples<DemoData> = {
   'sql/weekly-report.yaml': asksSql({ rowCount: 3, bias: 0.15 }),
   'sql/fit.yaml': teaFit,
   ...predictorExamples,
-  ...propensityExamples,
+  ...recommendationExamples,
 };

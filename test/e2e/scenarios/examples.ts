@@ -86,11 +86,11 @@ const testEach = (files: readonly string[], change?: (manifest: TaskManifest) =>
 
 export const computeAndTrain = scenario(
   'T1: a computation and a training complete, verify and are near the truth',
-  () => testEach(['propensity/train.yaml', 'compute/own-program.yaml', 'compute/lapsed-regulars.yaml'], exact),
+  () => testEach(['recommendations/train.yaml', 'compute/own-program.yaml', 'compute/lapsed-regulars.yaml'], exact),
 );
 
 export const appliedExamples = scenario('an applied example gets an answer near the truth, in a Secret', () => {
-  for (const file of ['sql/fit.yaml', 'propensity/train.yaml', 'compute/lapsed-regulars.yaml'])
+  for (const file of ['sql/fit.yaml', 'recommendations/train.yaml', 'compute/lapsed-regulars.yaml'])
     test(file, { concurrent: true }, async () => {
       const kubectl = await kubectlOf(system.as.roastery);
       const name = nameOf(file);
@@ -110,7 +110,7 @@ export const examples = scenario('T1: each example completes, verifies and is ne
   testEach(Object.keys(all));
 
   test('the Vault lists the audience of a model', async () => {
-    const uid = system.tasks.get('roastery', 'likely-redeemers')?.metadata.uid;
+    const uid = system.tasks.get('roastery', 'likely-coffee-buyers')?.metadata.uid;
     expect(await asOperator('alder', 'audiences')).toContain(uid);
   });
 });

@@ -24,7 +24,7 @@ import { realClock } from '@scs/runtime';
 
 const EXAMPLES = join(import.meta.dirname, '../../../examples');
 const isTask = (file: string): boolean => /^kind: Task$/m.test(readFileSync(join(EXAMPLES, file), 'utf8'));
-const WITH_FILES = ['compute/own-program.yaml', 'predictor/audience.yaml', 'propensity/audience.yaml'];
+const WITH_FILES = ['compute/own-program.yaml', 'predictor/audience.yaml'];
 /** These need a pilot, in which `house-rules.long.test.ts` and `study.long.test.ts` have the signer answer them. */
 const OF_A_PILOT = ['gitops/resources/task.yaml', 'hospitals/by-site.yaml'];
 /** This needs its own tables and a joiner, with which the scenario `publisher` has the signer answer it. */
@@ -58,9 +58,6 @@ beforeAll(async () => {
   await loadPostgres();
   cpSync(EXAMPLES, folder.path, { recursive: true });
   writeFileSync(at('compute/program.wasm'), assembled(read('compute/program.wat')));
-  const { kind, features } = parse(read('propensity/train.yaml')).spec.train.model;
-  const parameters = Array.from({ length: features.length + 2 }, () => 1);
-  writeFileSync(at('propensity/model.json'), JSON.stringify({ kind, features, parameters }));
   const columns = [{ column: 'weeks_away', type: 'number', cuts: [1, 2], effects: [[1], [0], [-1]], missing: [0] }];
   writeFileSync(
     at('predictor/model.json'),

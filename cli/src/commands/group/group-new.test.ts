@@ -106,7 +106,7 @@ test('the preset consumer pays quarterly, and one brand can afford the three exa
   });
 
   const spent = { marketing: 0, training: 0 };
-  for (const file of ['retail/luckin-coupon', 'propensity/train', 'propensity/audience']) {
+  for (const file of ['retail/luckin-coupon', 'recommendations/train']) {
     const { spec } = parse(readFileSync(join(EXAMPLE, `../${file}.yaml`), 'utf8')) as {
       spec: { usage: keyof typeof spent; privacy: { epsilon: string } };
     };

@@ -47,6 +47,7 @@ test('without a cluster it writes placeholders, and says so', async () => {
 
 test.each([
   [['median'], 'Give one of count, mean, audience'],
+  [['propensity'], 'run kubectl symphony fit predictor'],
   [['count', '--table', 'cars'], '--table takes one of retail.purchase'],
   [['mean', '--table', 'retail.household'], 'Domain retail.household has no number to measure'],
 ])('%j is refused', async (args, sentence) => {

@@ -80,7 +80,6 @@ const printManifest = async (
     minimum: rules?.policy.privacy.minimumResultCardinality ?? DEFAULT_MINIMUM_PEOPLE,
     isFree: genesis !== undefined && !genesis.chain,
     maxEpsilon: rules && maxStarterEpsilon(rules),
-    now: invocation.now(),
   };
   out(withCatalogueHint({ isCurrent: catalogue !== genesis?.catalogue }, () => starterTask(starter)));
   if (!catalogue)
@@ -128,6 +127,8 @@ kubectl symphony new cohort > cohort.sql
     if (kind === 'cohort' || isJoinKind(kind)) return printStatements(invocation, kind);
     if (['catalogue', 'table', 'domain'].includes(kind))
       throw new UsageError('To describe a table, run kubectl symphony table new NAME --from FILE.');
+    if (kind === 'propensity')
+      throw new UsageError('To learn who is likely to do something, run kubectl symphony fit predictor.');
     if (kind === 'vault') throw new UsageError('For the manifest of a Vault, run kubectl symphony vault new.');
     if (!isKind(kind))
       throw new UsageError(

@@ -12,9 +12,8 @@ export const TEMPLATES = [
   { name: 'Average', asks: 'How much, for each of them?', usage: 'analytics' },
   { name: 'Audience', asks: 'Reach them without knowing them', usage: 'marketing' },
   { name: 'Eligibility', asks: 'Who did it often enough?', usage: 'marketing' },
-  { name: 'Propensity model', asks: 'Who is likely to?', usage: 'training' },
 ] as const;
-/** Whether the template is asked as an SQL report, which keeps no audience and trains no model. */
+/** Whether the template is asked as an SQL report, which keeps no audience. */
 export const asksInSql = ({ template }: QuestionDraft): boolean => template === 'Count' || template === 'Average';
 type Template = (typeof TEMPLATES)[number];
 
@@ -29,17 +28,13 @@ type WorkField = 'groupBy' | 'measured' | 'records' | 'keepDays';
 type TaskField = 'epsilon' | 'minimum' | 'name' | 'maxFee';
 /**
  * The fields that hold the text of an input. `measured` is the attribute to average, and `minimum`
- * is the smallest group to show. `records` is the fewest records that make a person eligible, or
- * for a model the most records that a feature counts.
+ * is the smallest group to show. `records` is the fewest records that make a person eligible.
  */
 export type TypedField = WorkField | TaskField | Exclude<keyof SqlQuestion, 'sql' | 'fit' | 'fresh'>;
 export interface QuestionDraft extends Readonly<Record<TypedField, string>> {
   readonly template: Template['name'];
   readonly domain: string;
-  /** For a model, each bucket here is a feature. */
   readonly where: readonly DraftCondition[];
-  /** For a model, the conditions that it learns to predict. */
-  readonly label: readonly DraftCondition[];
   readonly fresh: boolean;
   /** The id of the last question that was asked in SQL. */
   readonly asked: string;
@@ -48,7 +43,6 @@ export interface QuestionDraft extends Readonly<Record<TypedField, string>> {
 const UNSET = { budget: '', within: '', questions: '', quorum: '', name: '', maxFee: '', fresh: false, asked: '' };
 
 const DEFAULTS = { periodDays: 90, keepDays: 7, records: 3, epsilon: 0.5 };
-const MODEL_DEFAULTS = { features: 8, records: 30, epsilon: 1 };
 
 const DAY_SECONDS = 86_400;
 const daysAgo = (days: number): string => new Date(Date.now() - days * DAY_SECONDS * 1000).toISOString().slice(0, 10);
@@ -60,20 +54,6 @@ export const conditionOn = ({ name, kind, buckets, finest }: AttributeChoice): D
     ? { attribute: name, from: daysAgo(Math.max(finest, DEFAULTS.periodDays)), until: daysAgo(0) }
     : { attribute: name, in: buckets.slice(0, finest) };
 
-/**
- * Returns the conditions of a default question, which are all on the attribute `topic`. A default
- * model predicts its first buckets from the buckets that follow them.
- */
-const defaultConditions = (
-  topic: AttributeChoice | undefined,
-  trainsModel: boolean,
-): Pick<QuestionDraft, 'where' | 'label'> => {
-  if (!topic) return { where: [], label: [] };
-  if (!trainsModel) return { where: [conditionOn(topic)], label: [] };
-  const features = topic.buckets.slice(topic.finest, topic.finest + MODEL_DEFAULTS.features);
-  return { where: [{ attribute: topic.name, in: features }], label: [conditionOn(topic)] };
-};
-
 /** Returns a default question that is valid without changes. */
 export const draftOf = (
   { name: template, usage }: Template,
@@ -82,18 +62,16 @@ export const draftOf = (
 ): QuestionDraft => {
   const bucketed = attributes.filter(({ kind }) => kind === 'buckets');
   const topic = bucketed.find(({ groupable }) => !groupable) ?? bucketed[0];
-  const trainsModel = template === 'Propensity model';
-  const { records, epsilon } = trainsModel ? MODEL_DEFAULTS : DEFAULTS;
   return {
     template,
     domain,
     usage,
-    ...defaultConditions(topic, trainsModel),
+    where: topic ? [conditionOn(topic)] : [],
     groupBy: attributes.find((attribute) => attribute.groupable && attribute !== topic)?.name ?? '',
     measured: attributes.find(({ kind }) => kind === 'number')?.name ?? '',
-    records: String(records),
+    records: String(DEFAULTS.records),
     keepDays: String(DEFAULTS.keepDays),
-    epsilon: String(Math.min(epsilon, Number(maxEpsilon), maxStarterEpsilon)),
+    epsilon: String(Math.min(DEFAULTS.epsilon, Number(maxEpsilon), maxStarterEpsilon)),
     minimum: String(minimum),
     vaults: '',
     namespace: '',
@@ -101,21 +79,7 @@ export const draftOf = (
   };
 };
 
-/** Each chosen bucket becomes a feature, which counts a person's records in the chosen days. */
-const featuresOf = ({ where, records }: QuestionDraft): object[] => {
-  const days = where.filter((condition) => !condition.in);
-  const isOneAttribute = where.length - days.length === 1;
-  return where.flatMap(({ attribute, in: buckets = [] }) =>
-    buckets.map((bucket) => ({
-      name: isOneAttribute ? bucket : `${attribute}_${bucket}`,
-      kind: 'count',
-      where: [{ attribute, in: [bucket] }, ...days],
-      most: Number(records),
-    })),
-  );
-};
-
-/** Returns the class of the Task, and its `query`, `compute` or `train` field. */
+/** Returns the class of the Task, and its `query` or `compute` field. */
 const workOf = (draft: QuestionDraft): object => {
   const { template, domain, where, groupBy } = draft;
   const query = { domain, where, ...(groupBy && { groupBy }) };
@@ -135,11 +99,6 @@ const workOf = (draft: QuestionDraft): object => {
         compute: { domain, where, features, rule: [{ feature: 'records', atLeast }], output: { audience } },
       };
     }
-    case 'Propensity model':
-      return {
-        class: 'train',
-        train: { domain, model: { kind: 'logistic', features: featuresOf(draft), label: { where: draft.label } } },
-      };
   }
 };
 
@@ -154,14 +113,12 @@ const AMOUNT_OR_EMPTY = /^(\d+(\.\d{1,8})?)?$/;
 
 /** Describes the input that the form still lacks, if any. */
 export const missingInputOf = (draft: QuestionDraft): string | undefined => {
-  const incomplete = [...draft.where, ...draft.label].find(({ in: buckets, from, until }) =>
+  const incomplete = draft.where.find(({ in: buckets, from, until }) =>
     buckets ? buckets.length === 0 : !from || !until,
   );
   if (incomplete)
     return `Choose ${incomplete.in ? 'a value' : 'both days'} for ${incomplete.attribute}, or remove that condition.`;
   if (draft.template === 'Average' && !draft.measured) return 'This domain has no number to average.';
-  if (draft.template === 'Propensity model' && (draft.label.length === 0 || featuresOf(draft).length === 0))
-    return 'Choose what to predict, and a value to learn from.';
   if (!AMOUNT_OR_EMPTY.test(draft.maxFee)) return 'Write the highest fee as a number, such as 7.5.';
   return undefined;
 };
@@ -174,12 +131,6 @@ interface WrittenSpec {
   readonly compute?: Work & {
     readonly rule?: readonly { readonly atLeast?: number }[];
     readonly output?: Pick<Work, 'audience'>;
-  };
-  readonly train?: Work & {
-    readonly model: {
-      readonly features?: readonly (Pick<Work, 'where'> & { readonly most?: number })[];
-      readonly label?: Pick<Work, 'where'>;
-    };
   };
 }
 interface Work {
@@ -195,18 +146,7 @@ const includes = (whole: unknown, part: unknown): boolean => {
   return Object.entries(part).every(([key, value]) => includes((whole as Record<string, unknown>)[key], value));
 };
 
-/** Reverses `featuresOf`: merges the features' conditions into one for each attribute. */
-const conditionsOfFeatures = (features: readonly Pick<Work, 'where'>[]): DraftCondition[] => {
-  const conditions = features.flatMap(({ where = [] }) => where);
-  const byAttribute = Map.groupBy(conditions, ({ attribute }) => attribute);
-  return [...byAttribute.values()].map((ofAttribute) => {
-    const first = ofAttribute[0]!;
-    return first.in ? { ...first, in: ofAttribute.flatMap((condition) => condition.in ?? []) } : first;
-  });
-};
-
-const templateOf = ({ query, compute, train }: WrittenSpec): Template['name'] => {
-  if (train) return 'Propensity model';
+const templateOf = ({ query, compute }: WrittenSpec): Template['name'] => {
   if (compute) return 'Eligibility';
   if (query?.audience) return 'Audience';
   return query?.measures?.length ? 'Average' : 'Count';
@@ -214,20 +154,18 @@ const templateOf = ({ query, compute, train }: WrittenSpec): Template['name'] =>
 
 /** Fills the form from a task's spec. Undefined if no template asks that question. */
 export const draftOfSpec = (spec: object, namespace: string, vaults = ''): QuestionDraft | undefined => {
-  const { usage, privacy, query, compute, train } = spec as WrittenSpec;
-  const work = query ?? compute ?? train;
+  const { usage, privacy, query, compute } = spec as WrittenSpec;
+  const work = query ?? compute;
   if (!work) return undefined;
-  const features = train?.model.features ?? [];
   const audience = query?.audience ?? compute?.output?.audience;
   const draft: QuestionDraft = {
     template: templateOf(spec as WrittenSpec),
     domain: work.domain,
     usage,
-    where: train ? conditionsOfFeatures(features) : (work.where ?? []),
-    label: train?.model.label?.where ?? [],
+    where: work.where ?? [],
     groupBy: query?.groupBy ?? '',
     measured: query?.measures?.[0]?.attribute ?? '',
-    records: String(features[0]?.most ?? compute?.rule?.[0]?.atLeast ?? DEFAULTS.records),
+    records: String(compute?.rule?.[0]?.atLeast ?? DEFAULTS.records),
     keepDays: String((audience?.expiresSeconds ?? DEFAULTS.keepDays * DAY_SECONDS) / DAY_SECONDS),
     epsilon: privacy.epsilon,
     minimum: String(privacy.minimumResultCardinality),

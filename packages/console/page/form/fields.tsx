@@ -158,13 +158,12 @@ const TemplateFields = (form: FormProps): ComponentChildren => {
   const { attributes } = form.domain;
   const numberNames = attributes.filter(({ kind }) => kind === 'number').map(({ name }) => name);
   const groupableNames = attributes.filter(({ groupable }) => groupable).map(({ name }) => name);
-  const hasGroups = template !== 'Propensity model' && template !== 'Eligibility';
+  const hasGroups = template !== 'Eligibility';
   const keepsAudience = template === 'Audience' || template === 'Eligibility';
   return (
     <div class="fields">
       {template === 'Average' && selectField(form, 'Average of', 'measured', numberNames)}
       {template === 'Eligibility' && integerField(form, 'Matching records, at least', 'records')}
-      {template === 'Propensity model' && integerField(form, 'Count records up to', 'records')}
       {hasGroups && selectField(form, 'Group by', 'groupBy', ['', ...groupableNames])}
       {keepsAudience && integerField(form, 'Days that Vaults keep the audience', 'keepDays')}
     </div>
@@ -175,7 +174,6 @@ const QuestionCard = (form: FormProps): ComponentChildren => {
   const { draft, choices, change } = form;
   const { attributes, description } = form.domain;
   const domainNames = choices.domains.map(({ name }) => name);
-  const trainsModel = draft.template === 'Propensity model';
   return (
     <Card title="Question">
       <div class="stack close">
@@ -187,16 +185,8 @@ const QuestionCard = (form: FormProps): ComponentChildren => {
           {description} Only subjects who consent to {draft.usage} take part.
         </p>
       </div>
-      {trainsModel && (
-        <Conditions
-          title="Predict who has a record with"
-          attributes={attributes}
-          chosen={draft.label}
-          change={(label) => change({ label })}
-        />
-      )}
       <Conditions
-        title={trainsModel ? 'Learn from how often they had each of' : 'Conditions'}
+        title="Conditions"
         attributes={attributes}
         chosen={draft.where}
         change={(where) => change({ where })}
