@@ -34,11 +34,18 @@ topics:
         fix: Ask the operator for a vote on [the homes](guides/homes.md). A waiting Task then runs.
       HomeRateLimited:
         cause: |-
-          In a group with homes, a namespace, a master or an enterprise has used up
+          A home's namespace, a master or a member has used up
           [what it may add to the log free of charge](design/homes.md#limits).
         fix: |-
           Wait. Find what sends Tasks that end without a result, or what keeps changing a Vault, and stop it. If nothing
           changes your Vaults, the agent's key may be stolen: appoint a new one.
+      SenderRateLimited:
+        cause: |-
+          The Kubernetes user who created the Task has 128 recent Tasks without a result in this namespace. They still
+          run, or they were rejected, cancelled or timed out. Such Tasks [cost the masters gas](design/homes.md#limits).
+        fix: |-
+          If they run, wait: each result lets the next Task start. Otherwise fix what makes them fail, and delete the
+          waiting ones. Your next Task starts within ten minutes. Other users are not held up.
       WaitingForTurn:
         cause: The group lists several submitter namespaces, and 32 Tasks of this one are running.
         fix: |-
@@ -2448,6 +2455,11 @@ topics:
           `public.json`. It pays gas and has no other power. A batch costs some 0.01 APT, and 0.005 more for each
           account that it charges or pays for the first time, as Aptos takes a fee for new storage. A batch has at most
           200 accounts.
+      GasDraining:
+        cause: At the rate of the last hour, a master's gas account will be empty within a day.
+        fix: |-
+          If the group is just busy, send coins as [GasLow](#gaslow) says. Otherwise find what causes the blocks:
+          `scs_commands_decided_total` counts them by kind. Stop the sender, or take its role away.
       SettlementStuck:
         cause: |-
           Something can't get onto the chain until somebody acts (`scs_settlement_stuck`). Nothing is paid twice,

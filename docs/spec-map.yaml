@@ -180,12 +180,14 @@ N11:
 
 N12:
   says: >-
-    In a group with homes, each namespace has a rate limit for tasks without a result, and each
-    master and enterprise has one for statements that cost nothing.
+    Each Kubernetes user has a rate limit for tasks without a result, and so has each namespace in a
+    group with homes. Each master and member has one for statements that cost nothing.
   code:
+    - operator/src/master/sender-limits.ts#SenderLimits
     - protocol/src/rules/homes/limits.ts#homeLimitFault
     - protocol/src/rules/homes/limits.ts#limitOffers
   test:
+    - operator/src/master/sender-limits.test.ts
     - protocol/src/rules/homes/homes.test.ts
 
 T1:

@@ -104,6 +104,14 @@ spec:
           annotations:
             summary: A master's gas account is nearly empty. Fund it, or batches stop landing.
             runbook_url: "{{ $runbook }}#gaslow"
+        # The balance is -1 until a master has read it, which would look like a steep fall.
+        - alert: GasDraining
+          expr: predict_linear((scs_gas_balance >= 0)[1h:1m], 86400) < 0
+          for: 15m
+          labels: { severity: warning }
+          annotations:
+            summary: At the rate of the last hour, a master's gas account will be empty within a day.
+            runbook_url: "{{ $runbook }}#gasdraining"
         - alert: SettlementStuck
           expr: scs_settlement_stuck == 1
           for: 2m

@@ -4,7 +4,7 @@
  * Tasks of its own cluster.
  *
  * A chain reading brings the submitters' escrow balances from the chain into the log. An admission
- * waits until its namespace has room, and until those balances are fresh.
+ * waits until its sender and its namespace have room, and until those balances are fresh.
  */
 import { parseSym } from '@scs/protocol/core';
 import type { Command, State } from '@scs/protocol/log';
@@ -16,7 +16,8 @@ import type { Candidates } from './log/log.ts';
 import type { ConditionReason } from './projection/conditions.ts';
 import { isChainReadingFresh } from './settlement/stale-reading.ts';
 import type { ChainReader } from './settlement/chain-reader.ts';
-import { parseTaskObject, type TaskObject, type TaskObjects } from './task-objects.ts';
+import { parseTaskObject, senderOf, type TaskObject, type TaskObjects } from './task-objects.ts';
+import { SENDER_RATE, SenderLimits, type Sender } from './sender-limits.ts';
 import type { OwnHome } from './homes/own-home.ts';
 
 export interface CandidateCollectorOptions {
@@ -56,7 +57,7 @@ export const MAX_RUNNING_TASKS = 32;
 const EXPIRING_MS = 60_000;
 /** The submitter chooses the expiry, so such Tasks have a limit too. */
 const MAX_RUNNING_WITH_EXPIRING = 256;
-/** Limits the waiting tasks of a namespace. The informer's resync delivers the rest. */
+/** Limits the waiting tasks of a sender. The informer's resync delivers the rest. */
 const MAX_WAITING = 20_000;
 /** A namespace counts as full for this long, since it has room briefly whenever a task ends. */
 const REFILL_MS = 10_000;
@@ -87,8 +88,8 @@ interface Admission extends WaitingCandidate<Extract<Command, { type: 'task.admi
   readonly units: number;
 }
 interface NamespaceQueue {
-  /** By uid, oldest first. */
-  readonly admissions: Map<string, Admission>;
+  /** By user, and then by uid, oldest first. */
+  readonly byUser: Map<string, Map<string, Admission>>;
   /** When the namespace last had no room. */
   fullAt: number;
   /** When its rate limit last held a Task back. */
@@ -110,6 +111,10 @@ const cancellableTask = (state: State, uid: string): TaskRecord | undefined => {
   return record && !isTerminal(record.state) && !record.cancelRequested ? record : undefined;
 };
 
+/** Expired Tasks would use up each place of a limited sender, while the Tasks behind them expired too. */
+const expiredLast = (admissions: ReadonlyMap<string, Admission>, nowMs: number): [string, Admission][] =>
+  [...admissions].toSorted(([, a], [, b]) => Number(a.expiresAt <= nowMs) - Number(b.expiresAt <= nowMs));
+
 /** The circumstances of the block for which candidates are taken. */
 interface NextBlock {
   readonly state: State;
@@ -122,16 +127,41 @@ interface NextBlock {
 export class CandidateCollector implements Candidates {
   readonly #options: CandidateCollectorOptions;
   readonly #queues = new Map<string, NamespaceQueue>();
+  readonly #senders = new SenderLimits();
   readonly #cancels = new Map<string, WaitingCandidate>();
 
   constructor(options: CandidateCollectorOptions) {
     this.#options = options;
   }
 
-  #admissionsOf({ namespace = '' }: { readonly namespace?: string | undefined }): Map<string, Admission> {
-    const queue = this.#queues.get(namespace) ?? { admissions: new Map<string, Admission>(), fullAt: -Infinity };
+  #admissionsOf({ namespace, user }: Sender): Map<string, Admission> | undefined {
+    return this.#queues.get(namespace)?.byUser.get(user);
+  }
+
+  #enqueue({ namespace, user }: Sender, uid: string, admission: Admission): void {
+    const queue: NamespaceQueue = this.#queues.get(namespace) ?? { byUser: new Map(), fullAt: -Infinity };
     this.#queues.set(namespace, queue);
-    return queue.admissions;
+    queue.byUser.set(user, (queue.byUser.get(user) ?? new Map<string, Admission>()).set(uid, admission));
+  }
+
+  #drop(namespace: string, uid: string): void {
+    const byUser = this.#queues.get(namespace)?.byUser;
+    for (const [user, admissions] of byUser ?? []) {
+      admissions.delete(uid);
+      if (admissions.size === 0) byUser?.delete(user);
+    }
+  }
+
+  /** Lists a namespace's senders that are within their limit. Those with the fewest Tasks without a result lead. */
+  #sendersIn(namespace: string, nowMs: number): { admissions: Map<string, Admission>; left: number }[] {
+    return [...(this.#queues.get(namespace)?.byUser ?? [])]
+      .map(([user, admissions]) => ({ admissions, left: this.#senders.left({ namespace, user }, nowMs) }))
+      .filter(({ left }) => left > 0)
+      .toSorted((a, b) => b.left - a.left);
+  }
+
+  #allAdmissions(): Map<string, Admission>[] {
+    return [...this.#queues.values()].flatMap(({ byUser }) => [...byUser.values()]);
   }
 
   /** Handles a change of a Task object. */
@@ -139,15 +169,16 @@ export class CandidateCollector implements Candidates {
     const uid = this.#options.home?.idOf(object.metadata) ?? object.metadata.uid;
     if (uid === undefined) return;
     if (type === 'deleted') {
-      this.#admissionsOf(object.metadata).delete(uid);
+      this.#drop(object.metadata.namespace ?? '', uid);
       void this.checkGone(uid);
     } else this.#queueAdmission(uid, object);
   }
 
   /** Drops decided admissions, and queues a second one for each task whose owners have agreed. */
   decided(commands: readonly Command[]): void {
+    this.#senders.decided(commands, this.#options.state());
     for (const command of commands) {
-      if (command.type === 'task.admit') this.#admissionsOf(command).delete(command.uid);
+      if (command.type === 'task.admit') this.#drop(command.namespace, command.uid);
       // The Task may have been deleted while its voucher was under way.
       if (command.type === 'task.admit' && command.voucher && !this.#options.tasks().byUid(command.uid))
         void this.checkGone(command.uid);
@@ -159,14 +190,15 @@ export class CandidateCollector implements Candidates {
   }
 
   #queueAdmission(uid: string, object: TaskObject): void {
-    const admissions = this.#admissionsOf(object.metadata);
-    if (admissions.has(uid) || admissions.size >= MAX_WAITING) return;
+    const sender = senderOf(object);
+    const queued = this.#admissionsOf(sender);
+    if (queued && (queued.has(uid) || queued.size >= MAX_WAITING)) return;
     const state = this.#options.state();
     if (!isToBeAdmitted(state, uid) || this.#options.mayBeForgotten(object)) return;
     const task = parseTaskObject(object, state);
     if (typeof task === 'string') return this.#options.logger.warn({ uid }, `a Task can not be judged: ${task}`);
     const now = this.#options.clock.now();
-    admissions.set(uid, {
+    this.#enqueue(sender, uid, {
       command: { type: 'task.admit', ...task, uid },
       units: state.get('homes') ? taskUnitsOf(task) : 0,
       since: now,
@@ -219,7 +251,7 @@ export class CandidateCollector implements Candidates {
       if (!this.#cancellableHere(state, uid)) this.#cancels.delete(uid);
       else if (waiting.notBefore <= nowMs && commands.length < MAX_CANDIDATES) commands.push(waiting.command);
     }
-    const queues = [...this.#queues].filter(([, { admissions }]) => admissions.size > 0);
+    const queues = [...this.#queues].filter(([, { byUser }]) => byUser.size > 0);
     const perNamespace = Math.ceil(MAX_CANDIDATES / queues.length);
     for (const [namespace, queue] of queues)
       commands.push(...this.#dueAdmissions(namespace, queue, block).take(perNamespace));
@@ -246,19 +278,23 @@ export class CandidateCollector implements Candidates {
     let room = this.#options.roomIn(namespace);
     if (room <= 0) queue.fullAt = nowMs;
     let unitsLeft = taskUnitsLeft(state, namespace, nowMs);
-    for (const [uid, waiting] of queue.admissions) {
-      const { needsRoom, expiresAt } = waiting;
-      const extraRoom = expiresAt - nowMs <= EXPIRING_MS ? MAX_RUNNING_WITH_EXPIRING - MAX_RUNNING_TASKS : 0;
-      if (needsRoom && room + extraRoom <= 0) continue;
-      if (waiting.units > unitsLeft) {
-        queue.limitedAt = nowMs;
-        return;
-      }
-      if (!isToBeAdmitted(state, uid) || !this.#mayVouchFor(state, uid)) queue.admissions.delete(uid);
-      else if (waiting.notBefore <= nowMs && !this.#waitsForEscrow(waiting, block)) {
-        if (needsRoom) room -= 1;
-        unitsLeft -= waiting.units;
-        yield waiting.command;
+    for (const sender of this.#sendersIn(namespace, nowMs)) {
+      for (const [uid, waiting] of expiredLast(sender.admissions, nowMs)) {
+        if (sender.left === 0) break;
+        const { needsRoom, expiresAt } = waiting;
+        const extraRoom = expiresAt - nowMs <= EXPIRING_MS ? MAX_RUNNING_WITH_EXPIRING - MAX_RUNNING_TASKS : 0;
+        if (needsRoom && room + extraRoom <= 0) continue;
+        if (waiting.units > unitsLeft) {
+          queue.limitedAt = nowMs;
+          return;
+        }
+        if (!isToBeAdmitted(state, uid) || !this.#mayVouchFor(state, uid)) this.#drop(namespace, uid);
+        else if (waiting.notBefore <= nowMs && !this.#waitsForEscrow(waiting, block)) {
+          if (needsRoom) room -= 1;
+          unitsLeft -= waiting.units;
+          sender.left -= 1;
+          yield waiting.command;
+        }
       }
     }
   }
@@ -266,7 +302,9 @@ export class CandidateCollector implements Candidates {
   /** Returns whether tasks wait, and the decided escrows cover all of them together. */
   #areAllCovered(state: State): boolean {
     const needed = new Map<string, bigint>();
-    for (const { command } of this.#queues.values().flatMap(({ admissions }) => admissions.values())) {
+    for (const { command } of this.#allAdmissions()
+      .values()
+      .flatMap((admissions) => admissions.values())) {
       if (command.spec.round) continue;
       const { submitter, maxFee } = command.spec;
       const escrow = state.get('escrow', submitter);
@@ -310,7 +348,9 @@ export class CandidateCollector implements Candidates {
     if (command.type === 'chain.observed') this.#options.reader()?.drop();
     if (command.type !== 'task.admit' && command.type !== 'task.cancel') return;
     const { uid } = command;
-    const list = command.type === 'task.admit' ? this.#admissionsOf(command) : this.#cancels;
+    const list =
+      command.type === 'task.admit' ? this.#allAdmissions().find((queued) => queued.has(uid)) : this.#cancels;
+    if (!list) return;
     // The code may come from a lying peer, and no other master would bring a vouched command again.
     if (code === 'AlreadyDecided' && !command.voucher) list.delete(uid);
     const waiting = list.get(uid);
@@ -321,20 +361,28 @@ export class CandidateCollector implements Candidates {
 
   /** Returns the number of Tasks that are not admitted yet. */
   waiting(): number {
-    return this.#queues.values().reduce((sum, { admissions }) => sum + admissions.size, 0);
+    return this.#allAdmissions().reduce((sum, { size }) => sum + size, 0);
   }
 
-  /** Returns the longest wait for admission. A wait behind a namespace's own Tasks is no fault. */
+  /** Returns the longest wait for admission. A wait behind a namespace's or a sender's own Tasks is no fault. */
   longestWaitMs(): number {
     const now = this.#options.clock.now();
-    const waits = this.#queues.values().map(({ admissions, fullAt, limitedAt = -Infinity }) => {
-      const [oldest] = admissions.values();
-      return oldest ? now - Math.max(oldest.since, fullAt, limitedAt) : 0;
-    });
+    const waits = [...this.#queues].flatMap(([namespace, { fullAt, limitedAt = -Infinity }]) =>
+      this.#sendersIn(namespace, now).map(({ admissions }) => {
+        const [oldest] = admissions.values();
+        return oldest ? now - Math.max(oldest.since, fullAt, limitedAt, this.#senders.hasRoomSince(oldest.command)) : 0;
+      }),
+    );
     return Math.max(0, ...waits);
   }
 
-  whyQueued(namespace: string): ConditionReason | undefined {
+  whyQueued(sender: Sender): ConditionReason | undefined {
+    const { namespace, user } = sender;
+    if (this.#senders.hasRoomSince(sender) > this.#options.clock.now() - REFILL_MS)
+      return {
+        reason: 'SenderRateLimited',
+        message: `User ${user} has ${SENDER_RATE.atOnce} recent Tasks without a result in namespace ${namespace}. The next one starts when one of them gets a result, or within ten minutes. If your Tasks fail, fix the cause and delete the waiting ones.`,
+      };
     const { fullAt = -Infinity, limitedAt = -Infinity } = this.#queues.get(namespace) ?? {};
     if (this.#options.clock.now() - limitedAt <= REFILL_MS)
       return {

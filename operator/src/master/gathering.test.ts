@@ -116,7 +116,7 @@ describe('proposer', () => {
     const { counts, proposer, clock } = flooded(room);
     const after = (ms: number) => {
       clock.advance(ms);
-      return [counts(), proposer.longestWaitMs(), proposer.whyQueued('other')?.reason];
+      return [counts(), proposer.longestWaitMs(), proposer.whyQueued({ namespace: 'other', user: '' })?.reason];
     };
     expect(after(5_000)).toEqual([[0, 0], 0, 'WaitingForTurn']);
     room.other = 1;

@@ -114,11 +114,11 @@ export const createLogConsumers = (o: LogConsumersOptions): LogConsumers => {
     committee,
     isCurrent: () => log.isCurrent(),
     isReadOnly: () => log.isReadOnly(),
-    notAdmitting: (namespace) =>
-      home.whyNotServed(namespace) ??
-      probe.problems().get(namespace) ??
+    notAdmitting: (sender) =>
+      home.whyNotServed(sender.namespace) ??
+      probe.problems().get(sender.namespace) ??
       (reader && staleReadingReason(log.state(), clock.now(), maxEscrowAgeMs())) ??
-      proposer.whyQueued(namespace),
+      proposer.whyQueued(sender),
     observer: queueMetrics(registry, 'projection'),
   });
   const settlement = o.chain && reader && createSettlement({ ...o, chain: o.chain }, reader, events);

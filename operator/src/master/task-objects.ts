@@ -15,6 +15,7 @@ import { ignoring } from '../kube/errors.ts';
 import { startInformer, type Change, type Informer, type InformerObserver } from '../kube/informer.ts';
 import { scpKind } from '../kube/kinds.ts';
 import type { KubeObject } from '../kube/objects.ts';
+import type { Sender } from './sender-limits.ts';
 
 /** A cached Task. The spec is dropped once the task has ended. */
 export type TaskObject = KubeObject & Partial<Pick<Task, 'spec' | 'status'>>;
@@ -34,6 +35,11 @@ export interface ObservedTask {
  */
 export const isLeftToSigner = ({ spec }: TaskObject): boolean => spec !== undefined && isUnsigned(spec);
 
+export const senderOf = ({ metadata: { namespace = '', annotations } }: TaskObject): Sender => ({
+  namespace,
+  user: annotations?.[SUBMITTED_BY] ?? '',
+});
+
 /** Only the masters can still run the rules of an earlier version, so no Task may start under them (X4). */
 const versionProblem = (state: State): string | undefined => {
   const { protocolVersion } = state.must('meta');
@@ -46,13 +52,13 @@ const versionProblem = (state: State): string | undefined => {
  * rare, because the API server checks the schema first.
  */
 export const parseTaskObject = (object: TaskObject, state: State): ObservedTask | string => {
-  const { uid, namespace, name, annotations } = object.metadata;
+  const { uid, namespace, name } = object.metadata;
   if (uid === undefined || namespace === undefined) return 'the object has no uid';
   const spec = TaskSpec.safeParse(object.spec);
   if (!spec.success) return describeIssues(spec.error);
   const early = versionProblem(state);
   if (early) return early;
-  const seen: ObservedTask = { uid, namespace, name, spec: spec.data, user: annotations?.[SUBMITTED_BY] ?? '' };
+  const seen: ObservedTask = { uid, namespace, name, spec: spec.data, user: senderOf(object).user };
   // A command that no block can hold would also block the commands behind it.
   const command = Command.safeParse({ type: 'task.admit', ...seen });
   if (!command.success) return describeIssues(command.error);

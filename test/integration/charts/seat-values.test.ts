@@ -28,6 +28,15 @@ beforeAll(async () => {
 });
 afterAll(() => helm.close());
 
+/** Runs Prometheus' own tests of rules on the chart's alerts. */
+const evaluate = async (tests: readonly object[]) => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-alerts-'));
+  const file = join(folder.path, 'test.yaml');
+  writeFileSync(join(folder.path, 'rules.yaml'), stringify(theOne(objects, 'PrometheusRule', 'scs-masters').spec));
+  writeFileSync(file, stringify({ rule_files: ['rules.yaml'], tests }));
+  return await tryRun(await ensurePromtool(), ['test', 'rules', file]);
+};
+
 test('no pod, route or right belongs to another seat', () => {
   const named = objects.filter((object) => /scs-master-[02]/.test(JSON.stringify(object)));
   // Doctor asks for all three pods, and must hear that two are absent.
@@ -73,12 +82,28 @@ test('the alert on links names those to a running master, and leaves one that is
     firing('1>0 1>2 0>1 0!2', ['0!2']),
     firing('1>0 1!2 0>1 0!2', []),
   ];
-  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-alerts-'));
-  const file = join(folder.path, 'test.yaml');
-  writeFileSync(join(folder.path, 'rules.yaml'), stringify(theOne(objects, 'PrometheusRule', 'scs-masters').spec));
-  writeFileSync(file, stringify({ rule_files: ['rules.yaml'], tests }));
-  const { code, stdout, stderr } = await tryRun(await ensurePromtool(), ['test', 'rules', file]);
-  expect(code, stdout + stderr).toBe(0);
+  expect(await evaluate(tests)).toMatchObject({ code: 0 });
+});
+
+test('the alert on the rate of gas fires hours before the balance is low, and not after a restart', async () => {
+  const firing = (values: string, count: number) => ({
+    interval: '1m',
+    input_series: [{ series: 'scs_gas_balance{namespace="scs"}', values }],
+    promql_expr_test: [
+      {
+        expr: 'count(ALERTS{alertname="GasDraining",alertstate="firing"}) or vector(0)',
+        eval_time: '60m',
+        exp_samples: [{ labels: '{}', value: count }],
+      },
+    ],
+  });
+  const fiveApt = 500_000_000;
+  const tests = [
+    firing(`${fiveApt}-1000000x60`, 1),
+    firing(`${fiveApt}-10000x60`, 0),
+    firing(`${fiveApt}x30 -1x30`, 0),
+  ];
+  expect(await evaluate(tests)).toMatchObject({ code: 0 });
 });
 
 test("the rollout runs on its master's cordoned node, and keeps the operator's tolerations", () =>

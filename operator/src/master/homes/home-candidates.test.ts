@@ -12,6 +12,7 @@ import { CandidateCollector } from '../candidate-collector.ts';
 import type { TaskObject } from '../task-objects.ts';
 
 const genesis = withHomes(aGenesis({ protocolVersion: NEWEST_PROTOCOL }));
+const NORTH = { namespace: 'north', user: '' };
 
 /** The master serves the namespace north. `objects` is its cluster, by task ID. */
 const aMaster = () => {
@@ -63,9 +64,9 @@ test("Tasks wait for their namespace's units, and that wait is no fault", () => 
   const brought = [create(), create(), create()].map(({ uid }) => `task.admit ${uid}`);
   clock.advance(5_000);
   expect(due()).toEqual(brought.slice(0, 2));
-  expect([collector.whyQueued('north')?.reason, collector.longestWaitMs()]).toEqual(['HomeRateLimited', 0]);
+  expect([collector.whyQueued(NORTH)?.reason, collector.longestWaitMs()]).toEqual(['HomeRateLimited', 0]);
   clock.advance(25_000);
-  expect([due(), collector.whyQueued('north')]).toEqual([brought, undefined]);
+  expect([due(), collector.whyQueued(NORTH)]).toEqual([brought, undefined]);
 });
 
 test("a peer's word that a vouched Task is decided only delays it", () => {

@@ -12,6 +12,7 @@ import { scpKind } from '../../kube/kinds.ts';
 import type { Requeue } from '../../kube/work-queue.ts';
 import type { Log } from '../log/log.ts';
 import { parseTaskObject, whyUnjudged, type TaskObject } from '../task-objects.ts';
+import type { Sender } from '../sender-limits.ts';
 import { withBudgetReturn } from './budget-return.ts';
 import type { ConditionReason } from './conditions.ts';
 import { READ_ONLY, unadmittedStatus, withObstacle } from './readiness.ts';
@@ -37,7 +38,7 @@ export interface TaskReconcilerOptions extends ResultReconcilerOptions {
   readonly forgotten?: boolean;
   readonly policy: (version: number) => Policy;
   /** Returns the reason why a namespace's Tasks are not being admitted, if there is one. */
-  readonly notAdmitting: (namespace: string) => ConditionReason | undefined;
+  readonly notAdmitting: (sender: Sender) => ConditionReason | undefined;
   readonly isReadOnly?: () => boolean;
 }
 
@@ -173,18 +174,16 @@ export class TaskReconciler {
     const ageMs = clock.now() - Date.parse(object.metadata.creationTimestamp ?? '');
     const isOverdue = ageMs > EXPLAIN_AFTER_MS;
     if (!isProblem && !isOverdue) return { requeueAfterMs: EXPLAIN_AFTER_MS };
-    const why = isProblem ? whyUnjudged(object, log.state(), parsed) : this.#whyWaiting(parsed.namespace);
+    const why = isProblem ? whyUnjudged(object, log.state(), parsed) : this.#whyWaiting(parsed);
     const status = unadmittedStatus(why, object.metadata.creationTimestamp);
     if (!sameStatus(object.status, status, genesis, committee)) await writeStatus(cluster, 'Task', object, status);
     return { requeueAfterMs: isOverdue ? Math.min(ageMs, MAX_EXPLAIN_PAUSE_MS) : EXPLAIN_AFTER_MS };
   }
 
-  #whyWaiting(namespace: string): ConditionReason {
+  #whyWaiting(sender: Sender): ConditionReason {
     const { isReadOnly, notAdmitting } = this.#options;
     if (isReadOnly?.()) return READ_ONLY;
-    return (
-      notAdmitting(namespace) ?? { reason: 'WaitingForMasters', message: 'The masters have not decided on it yet.' }
-    );
+    return notAdmitting(sender) ?? { reason: 'WaitingForMasters', message: 'The masters have not decided on it yet.' };
   }
 
   /** Records an event for each new transition, except for transient states that have passed. */

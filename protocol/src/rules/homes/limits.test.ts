@@ -54,12 +54,12 @@ test.each<[string, Take, number, number, Take[]]>([
   for (const other of others) expect(other(draft, start + everyMs)).toBeUndefined();
 });
 
-test('a group in one cluster counts nothing', () => {
+test('a group in one cluster limits statements too, and leaves Tasks to its masters', () => {
   const draft = new Draft(oneCluster);
   const { voucher: _, ...admission } = admissionAt(world, 0, aTask());
-  const takes = [counting(admission), announcing(0), appointing('alder'), appointing('unknown'), offering(0, 'terms')];
-  expect(takes.map((take) => take(draft, time))).toEqual(takes.map(() => undefined));
-  expect([draft.state === oneCluster, taskUnitsLeft(draft, 'north', time)]).toEqual([true, Infinity]);
+  const takes = [counting(anAmendment(world, [])), announcing(0), appointing('alder'), offering(0, 'terms')];
+  expect(takes.map((take) => passing(take, draft, time + 60_000))).toEqual([60, 60, 60, 1_024]);
+  expect([passing(counting(admission), draft, time), taskUnitsLeft(draft, 'north', time)]).toEqual([1_100, Infinity]);
 });
 
 test.each([

@@ -1,6 +1,7 @@
 /**
- * Limits what one operator can add to the log free of charge (rule N12). Each namespace, master and
- * enterprise has buckets of its own, so a flood delays no other home.
+ * Limits what one party can add to the log free of charge (rule N12). Each has buckets of its own,
+ * so a flood delays nobody else. Honest masters also limit each sender's Tasks, so the rules count
+ * Tasks only where one lying home could bring them.
  */
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import type { Command, CommandOf, VaultOffer } from '../../log/commands.ts';
@@ -67,15 +68,15 @@ export const limitOffers = (
   now: number,
 ): Fault | undefined => {
   const bucket = { ...OFFER_RATE, index: `rate/vault.register/${offer.enterprise}/${change}` };
-  return !draft.get('homes') || takeUnits(draft, bucket, unitsOf(offer), now)
+  return takeUnits(draft, bucket, unitsOf(offer), now)
     ? undefined
     : fault('HomeRateLimited', `the enterprise of ${offer.vault} has sent too many offers, so this one must wait`);
 };
 
-const limitAppointments = (draft: Draft, enterprise: string, now: number): Fault | undefined =>
-  takeUnits(draft, { ...STATEMENT_RATE, index: `rate/agent.appoint/${enterprise}` }, 1, now)
+const limitMember = (draft: Draft, { type }: Command, member: string, now: number): Fault | undefined =>
+  takeUnits(draft, { ...STATEMENT_RATE, index: `rate/${type}/${member}` }, 1, now)
     ? undefined
-    : fault('HomeRateLimited', `${enterprise} has appointed too many agents: try again in a minute`);
+    : fault('HomeRateLimited', `${member} has sent too many of these: try again in a minute`);
 
 /** A home can make up applicants, and an appointment has no voucher by which to count it. */
 const applicantFault = (draft: Draft, enterprise: string, genesis: RuleContext['genesis']): Fault | undefined =>
@@ -85,12 +86,14 @@ const applicantFault = (draft: Draft, enterprise: string, genesis: RuleContext['
 
 /** Counts a command that its rule has just applied. */
 export const homeLimitFault = (draft: Draft, command: Command, { time, genesis }: RuleContext): Fault | undefined => {
-  if (command.type === 'agent.appoint' && draft.get('homes')) {
+  if (command.type === 'agent.appoint') {
     const { enterprise } = command.statement;
-    return applicantFault(draft, enterprise, genesis) ?? limitAppointments(draft, enterprise, time);
+    const unadmitted = draft.get('homes') && applicantFault(draft, enterprise, genesis);
+    return unadmitted ?? limitMember(draft, command, enterprise, time);
   }
-  if (command.type === 'version.announce' && draft.get('homes'))
-    return limitStatements(draft, command, command.statement.master, time);
+  if (command.type === 'version.announce') return limitStatements(draft, command, command.statement.master, time);
+  if (command.type === 'actor.amend' && !command.voucher)
+    return limitMember(draft, command, command.statement.actor, time);
   if (!('voucher' in command) || !command.voucher) return undefined;
   const { master } = command.voucher;
   switch (command.type) {
