@@ -158,11 +158,6 @@ describe('keygen secrets', () => {
     ['master-1', { 'scs-master-1-keys': ['durable.key', 'gas.key', 'tls.crt', 'tls.key'] }],
     ['agent-acme', { 'scs-agent-keys': ['agent.key'], 'scs-tls': ['tls.crt', 'tls.key'], 'scs-chip': ['chip.json'] }],
     ['agent-second', { 'scs-agent-keys': ['agent.key'], 'scs-tls': ['tls.crt', 'tls.key'] }],
-    [
-      'enterprise-acme',
-      { 'scs-agent-keys': ['actor.key'], 'scs-tls': ['tls.crt', 'tls.key'], 'scs-chip': ['chip.json'] },
-    ],
-    ['enterprise-hardware-only', { 'scs-agent-keys': ['actor.key'], 'scs-tls': ['tls.crt', 'tls.key'] }],
   ])('%s', async (name, wanted) => {
     const secrets = await secretsOf(name);
     expect(Object.fromEntries(secrets.map((s) => [s.metadata.name, Object.keys(s.data)]))).toEqual(wanted);
@@ -173,23 +168,17 @@ describe('keygen secrets', () => {
     }
   });
   test.each([
-    ['enterprise-acme', true],
-    ['agent-acme', false],
-  ])('%s: says that the money of the enterprise goes into the cluster: %s', async (name, said) => {
-    const { err } = await symphony(['keygen', 'secrets', join(folder, name), '-n', 'somewhere']);
-    expect(err.includes('moves its money')).toBe(said);
-  });
-  test('a submitter keeps its keys to itself', async () => {
-    const { code, out, err } = await symphony(['keygen', 'secrets', join(folder, 'submitter-roastery'), '-n', 'x']);
+    ['enterprise-acme', "has the key that moves the enterprise's money"],
+    ['submitter-roastery', 'belongs to a submitter; only masters and agents have Secrets in a cluster'],
+  ])('%s keeps its keys to itself', async (name, sentence) => {
+    const { code, out, err } = await symphony(['keygen', 'secrets', join(folder, name), '-n', 'x']);
     expect({ code, out }).toEqual({ code: 1, out: '' });
-    expect(err).toContain(
-      'belongs to a submitter; only masters and enterprises have Secrets in a cluster. (KeyFolderKind)',
-    );
+    expect(err).toContain(sentence);
   });
   test('a folder with a file missing prints nothing at all', async () => {
-    await keygen('enterprise', 'torn');
-    rmSync(join(folder, 'enterprise-torn', 'tls.key'));
-    const { code, out, err } = await symphony(['keygen', 'secrets', join(folder, 'enterprise-torn'), '-n', 'x']);
+    await keygen('agent', 'torn', '--enterprise', join(folder, 'enterprise-acme'));
+    rmSync(join(folder, 'agent-torn', 'tls.key'));
+    const { code, out, err } = await symphony(['keygen', 'secrets', join(folder, 'agent-torn'), '-n', 'x']);
     expect({ code, out }).toEqual({ code: 1, out: '' });
     expect(err).toContain('tls.key (a key file was expected). (FileMissing)');
   });

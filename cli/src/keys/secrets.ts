@@ -8,27 +8,29 @@ interface SecretLayout {
   /** The Secret is omitted if the folder lacks its files. */
   readonly optional?: boolean;
 }
-const agentSecrets = (key: string): readonly SecretLayout[] => [
-  { name: 'scs-agent-keys', files: [key] },
-  { name: 'scs-tls', files: ['tls.crt', 'tls.key'] },
-  { name: 'scs-chip', files: ['chip.json'], optional: true },
-];
 /** Which files go into which Secret, by kind of identity. */
 const layouts: Readonly<Record<string, (name: string) => readonly SecretLayout[]>> = {
   master: (name) => [{ name: `scs-${name}-keys`, files: ['durable.key', 'gas.key', 'tls.crt', 'tls.key'] }],
-  agent: () => agentSecrets('agent.key'),
-  // This layout is for an enterprise whose agent has no key of its own.
-  enterprise: () => agentSecrets('actor.key'),
+  agent: () => [
+    { name: 'scs-agent-keys', files: ['agent.key'] },
+    { name: 'scs-tls', files: ['tls.crt', 'tls.key'] },
+    { name: 'scs-chip', files: ['chip.json'], optional: true },
+  ],
 };
 
 /** Returns the Secrets that the charts expect of a key folder. Throws ScsError. */
 export const secretsOf = async (folder: string, namespace: string): Promise<object[]> => {
   const { kind, name } = await readPublicFile(folder);
+  if (kind === 'enterprise')
+    throw new ScsError(
+      'KeyFolderKind',
+      `${folder} has the key that moves the enterprise's money, which belongs in no cluster. Give its agent's folder, which kubectl symphony keygen agent makes.`,
+    );
   const layout = layouts[kind]?.(name);
   if (!layout)
     throw new ScsError(
       'KeyFolderKind',
-      `${folder} belongs to ${kindWithArticle(kind)}; only masters and enterprises have Secrets in a cluster.`,
+      `${folder} belongs to ${kindWithArticle(kind)}; only masters and agents have Secrets in a cluster.`,
     );
   const secrets = await Promise.all(
     layout.map(async (secret) => ({ ...secret, data: await contents(folder, secret) })),

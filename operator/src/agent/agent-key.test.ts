@@ -17,7 +17,6 @@ import { deregisterDeletedVaults } from './vaults/deleted-vaults.ts';
 const first = testKey('agent 1');
 const second = testKey('agent 2');
 const alder = actorKey('alder');
-const roastery = actorKey('roastery');
 const { signal } = new AbortController();
 
 /** Writes the key files as alder's agent pod finds them. */
@@ -28,22 +27,15 @@ const read = (files: Readonly<Record<string, string>>, namespace = 'alder') => {
   return readAgentKey(aGenesis(), { keysFolder, namespace });
 };
 const own = { 'agent.key': first.seed };
-const enterprises = { 'actor.key': alder.seed };
 
-test.each`
-  holds                           | files                         | signer   | spends
-  ${'a key of its own'}           | ${own}                        | ${first} | ${false}
-  ${"its enterprise's key alone"} | ${enterprises}                | ${alder} | ${true}
-  ${'both'}                       | ${{ ...own, ...enterprises }} | ${first} | ${true}
-`('a Secret with $holds', async ({ files, signer, spends }) => {
-  expect(await read(files)).toEqual({ seed: signer.seed, address: alder.address, spends });
+test('the agent signs with its own key, for the enterprise of its namespace', async () => {
+  expect(await read(own)).toEqual({ seed: first.seed, address: alder.address });
 });
 
 test.each<[string, Readonly<Record<string, string>>, string, string]>([
   ['no key', {}, 'alder', 'has no agent.key'],
   ['a namespace without an enterprise', own, 'elsewhere', 'no enterprise in namespace elsewhere'],
-  ["another enterprise's namespace", enterprises, 'birch', 'Enterprise alder is registered for namespace alder'],
-  ["a submitter's key", { 'actor.key': roastery.seed }, 'alder', 'is no enterprise of this genesis'],
+  ["only the key that moves the enterprise's money", { 'actor.key': alder.seed }, 'alder', 'a key of its own'],
 ])('%s is told at the start', async (_, files, namespace, sentence) => {
   await expect(read(files, namespace)).rejects.toThrow(sentence);
 });
@@ -63,16 +55,14 @@ const mastersOf = (world: World) => ({
 });
 
 test.each`
-  appointed          | files          | heard
-  ${[]}              | ${own}         | ${false}
-  ${[first]}         | ${own}         | ${true}
-  ${[first, second]} | ${own}         | ${false}
-  ${[]}              | ${enterprises} | ${true}
-  ${[first]}         | ${enterprises} | ${true}
-`('after $appointed.length appointments, an agent with $files', async ({ appointed, files, heard }) => {
+  appointed          | heard
+  ${[]}              | ${false}
+  ${[first]}         | ${true}
+  ${[first, second]} | ${false}
+`('after $appointed.length appointments, the masters hear the agent: $heard', async ({ appointed, heard }) => {
   const world = World.ready();
   for (const [i, { publicKey }] of appointed.entries()) world.block(appointCommand(world, 'alder', publicKey, i + 1));
-  const enterprise = await read(files);
+  const enterprise = await read(own);
   const masters = mastersOf(world);
   const warnings: string[] = [];
   await checkAgentKey(enterprise, masters, (message) => void warnings.push(message), signal);

@@ -15,7 +15,6 @@ import type { Pod } from '../kube/objects.ts';
 import { probe, type Check } from '../kube/probe.ts';
 import { createWorkQueue, type WorkQueue } from '../kube/work-queue.ts';
 import { markVaultsUnknown } from './vaults/agent-stopped.ts';
-import { ENTERPRISE_KEY_WARNING } from './agent-key.ts';
 import { CollateralKeeper } from './collateral.ts';
 import { readConfig } from './config.ts';
 import { waitForMembership } from './membership.ts';
@@ -157,7 +156,6 @@ const run = async (signal: AbortSignal): Promise<void> => {
   queue.add(CHECK_AGENT_KEY);
   if (agent.releases.length > 1) queue.add(CHECK_POLICY_KEY);
   queue.add(warmKey(undefined));
-  if (identity.spends) log.warn(ENTERPRISE_KEY_WARNING);
   log.info(
     {
       enterprise: identity.address,

@@ -1,7 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { symphony } from '@scs/cli/testing/cli.ts';
-import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import type { KubeObject, Pod } from '@scs/operator/internal/kube/objects.ts';
@@ -371,21 +370,6 @@ if (LONG_RUN)
     expect(told).toContain(
       'CHECK YOUR VALUES: devnet.enabled=true stands beside chain.url, and the masters would settle on the devnet.',
     );
-  });
-
-if (LONG_RUN)
-  test.each([
-    ['an enterprise whose key may be in the cluster is told how to keep it out', {}, true],
-    ["where the genesis names the agent's key, nothing is said", { agentKey: actorKey('an agent').publicKey }, false],
-  ])('%s', async (_, named, said) => {
-    const genesis = aGenesis({
-      actors: aGenesis().actors.map((actor) => ({ ...actor, ...(actor.name === 'alder' && named) })),
-    });
-    const told = await installed.helm.install('agent', 'scs-enterprise', installed.plane.kubeconfig, {
-      namespace: 'alder',
-      genesis,
-    });
-    expect(told.includes('DEPRECATED: actor.key in Secret scs-agent-keys')).toBe(said);
   });
 
 describe('removal', () => {

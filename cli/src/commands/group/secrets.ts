@@ -1,11 +1,11 @@
 /** `keygen secrets` prints a key folder as Secret manifests for kubectl apply. */
-import { printYaml, readPublicFile, UsageError } from '@scs/client/core';
+import { printYaml, UsageError } from '@scs/client/core';
 import { defineCommand } from '../../shell/command.ts';
 import { secretsOf } from '../../keys/secrets.ts';
 
 export const keygenSecrets = defineCommand({
   usage: 'kubectl symphony keygen secrets FOLDER -n NAMESPACE | kubectl apply --server-side -f -',
-  about: `FOLDER is a master's or an agent's (an enterprise's works too, and puts the key that moves its money into the cluster).
+  about: `FOLDER is a master's or an agent's.
 The output holds private keys: pipe it, don't store it.
 Without --server-side, kubectl would copy the keys into an annotation.`,
   options: {
@@ -16,10 +16,6 @@ Without --server-side, kubectl would copy the keys into an annotation.`,
     const [folder] = invocation.positionals;
     if (!folder) throw new UsageError('Which folder? kubectl symphony keygen secrets FOLDER -n NAMESPACE.');
     const secrets = await secretsOf(folder, invocation.required('namespace'));
-    if ((await readPublicFile(folder)).kind === 'enterprise')
-      invocation.err(
-        "Secret scs-agent-keys holds the enterprise's own key, which moves its money. Its agent needs only a key of its own: kubectl symphony keygen agent.",
-      );
     for (const secret of secrets) invocation.out(`---\n${printYaml(secret)}`);
   },
 });
