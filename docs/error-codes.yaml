@@ -1930,12 +1930,6 @@ topics:
       KeyNotProved:
         cause: The key that is to be added did not sign the request.
         fix: Add its signature as `new-key`.
-      AccountIsKey:
-        cause: The `account` of a receipt is the person's public or secret key. Nobody could collect from it.
-        fix: Leave it out, and call `PUT /v1/account`. Replace a secret key that was sent.
-      AccountDiffers:
-        cause: The `account` of a receipt is not the one that the person has proved.
-        fix: Leave it out, or change the account with `PUT /v1/account`.
       PayoutHeld:
         cause: A change of wallet is waiting, and a payout has fallen due meanwhile. Only the old or that new wallet can get it.
         fix: Let the change finish, or cancel it with `DELETE /v1/account/change`.
@@ -1945,9 +1939,6 @@ topics:
       VaultRetired:
         cause: The Vault has `spec.retired`, so it takes no new receipts.
         fix: Its owner can remove that field.
-      AccountNotProved:
-        cause: A warning. The `account` of a receipt was taken, and belongs to none of the person's keys.
-        fix: Prove the account with `PUT /v1/account`.
       AccountMissing:
         cause: A warning. The receipt was kept, but its person has no wallet, so her earnings may never be paid.
         fix: Set her wallet with `PUT /v1/account` before the next payout.

@@ -1,7 +1,10 @@
+import { randomUUID } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { pdfOf, pictureOf } from '@scs/executor/testing/receipt-pictures.ts';
 import { testKey } from '@scs/protocol/testing/keys.ts';
+import { Service } from '@scs/vault/internal/rights-api/api.ts';
 import { Receipt, ReceiptList } from '@scs/vault/internal/rights-api/receipts-api.ts';
+import { signed } from '@scs/vault/testing/a-rights.ts';
 import { decide } from '../../../tools/demo/joining.ts';
 import { example } from '../../../tools/demo/scenario.ts';
 import { until } from '../../../tools/demo/system.ts';
@@ -14,19 +17,30 @@ import { answered } from '../installation/tasks.ts';
 /** Returns a function by which a signed-in person calls their Vault. */
 const personAt =
   (name: string, subject: string) =>
-  async (method: string, path: string, body?: string | Buffer): Promise<unknown> => {
+  async (method: string, path: string, body?: string | Buffer, signature = {}): Promise<unknown> => {
     const { status, text } = await requestFromCluster(system.kubectl, {
       url: `https://vault-shoppers-rights.${name}.svc/v1/${path}`,
       method,
       // A token may expire during a long wait, so each request has a new one.
-      headers: { authorization: `Bearer ${await issuer.token({ sub: subject })}`, 'content-type': 'application/json' },
+      headers: {
+        authorization: `Bearer ${await issuer.token({ sub: subject })}`,
+        'content-type': 'application/json',
+        ...signature,
+      },
       ...(body !== undefined && { body: Buffer.from(body).toString('base64'), encoding: 'base64' }),
     });
     expect(status, text).toBe(200);
     return JSON.parse(text);
   };
 
-/** Waits until the Vault can read what the person uploads. */
+const createWallet = async (asks: ReturnType<typeof personAt>, { seed, publicKey }: ReturnType<typeof testKey>) => {
+  const { publicKey: vaultKey } = Service.parse(await asks('GET', 'service'));
+  const body = JSON.stringify({ publicKey });
+  const signing = { seed, vaultKey, nonce: randomUUID(), now: Date.now() };
+  await asks('PUT', 'account', body, signed({ method: 'PUT', path: '/v1/account', body }, signing, 'new-key'));
+};
+
+/** Waits until the Vault can read what the person uploads, and gives her a wallet. */
 const uploaderAt = async (name: string, subject: string) => {
   const { kubectl } = system;
   const asks = personAt(name, subject);
@@ -34,6 +48,7 @@ const uploaderAt = async (name: string, subject: string) => {
   await kubectl('wait', '-n', name, 'pod/reader-shoppers-0', '--for=condition=Ready', '--timeout=180s');
   await until(`the subjects' service of ${name}`, PATIENCE_MS, () => asks('GET', 'receipts').catch(() => undefined));
   await asks('PUT', 'consents/personal', '{"state":"granted"}');
+  await createWallet(asks, testKey(`${subject} at ${name}`));
   return asks;
 };
 
@@ -55,11 +70,7 @@ const expectReceiptsRead = async (): Promise<void> => {
     );
     expect([fields.date?.value, fields.total?.value]).toEqual([date, 1050]);
     const items = fields.items.map(({ confidence: _confidence, ...item }) => item);
-    await asks(
-      'PUT',
-      `receipts/${document}`,
-      JSON.stringify({ date, total: 1050, items, account: testKey(name).address }),
-    );
+    await asks('PUT', `receipts/${document}`, JSON.stringify({ date, total: 1050, items }));
     expect(await asks('GET', 'held')).toMatchObject({
       domains: expect.arrayContaining([expect.objectContaining({ total: '2' })]) as unknown,
       documents: [{ name: 'coffee.pdf' }],
@@ -145,11 +156,7 @@ export const oneReceipt = scenario('T1, K4: a parse task', () => {
     expect([fields.date?.value, fields.total?.value]).toEqual([date, 500]);
     const items = fields.items.map(({ confidence: _confidence, ...item }) => item);
     expect(items).toEqual([{ name: 'Americano', quantity: 1, cents: 500 }]);
-    await asks(
-      'PUT',
-      `receipts/${document}`,
-      JSON.stringify({ date, total: 500, items, account: testKey('dora').address }),
-    );
+    await asks('PUT', `receipts/${document}`, JSON.stringify({ date, total: 500, items }));
     expect((await untilReward('scored')).task.height).toBeDefined();
     for (const pod of ['reader-shoppers-0', 'vault-shoppers-0'])
       expect(await system.kubectl('logs', '-n', 'alder', pod, '--all-containers')).not.toMatch(/americano|dora/i);

@@ -81,19 +81,12 @@ test('K6: the enterprise earns by its folders, and never by a receipt without an
   expect(await vault.dividends.ofPerson('ben')).toMatchObject({ pending: 0n, deferred: 0n });
 });
 
-test('K6: a key is not taken for an account in silence', async () => {
-  const { join, keep, prove, store, dividends } = await aPayingVault();
+test('K6: a person without a wallet is told so', async () => {
+  const { join, keep, prove } = await aPayingVault();
   await join('ann');
-  await store.addKey({ subject: 'ann', publicKey: ANN.publicKey, by: 'subject' });
-  for (const key of [ANN.publicKey, ANN.seed]) await expect(keep('ann', `0x${key}`)).rejects.toThrow('AccountIsKey');
-  expect((await dividends.ofPerson('ann')).account).toBeUndefined();
   expect((await keep('ann')).warning?.code).toBe('AccountMissing');
-  expect((await keep('ann', ANN.address)).warning).toBeUndefined();
+  await prove('ann', ANN.address);
   expect((await keep('ann')).warning).toBeUndefined();
-  expect((await keep('ann', `0x${OTHER.publicKey}`)).warning?.code).toBe('AccountNotProved');
-  await prove('ann', OTHER.address, ANN.address);
-  await expect(keep('ann', `0x${OTHER.seed}`)).rejects.toThrow('AccountIsKey');
-  await expect(keep('ann', ANN.address)).rejects.toThrow('AccountDiffers');
 });
 
 test('K6, C4: she proves an account after she has earned, erases, and is still paid', async () => {

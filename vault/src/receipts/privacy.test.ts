@@ -10,6 +10,7 @@ import { aReadingGenesis, aReceipt, sure } from '@scs/protocol/testing/parse.ts'
 import { DAY_MS } from './tasks.ts';
 import { aCannedReader, aReadingVault } from '../testing/a-reading-vault.ts';
 import { ObserverView } from '../testing/observer-view.ts';
+import { storeTypedAccount } from '../testing/typed-account.ts';
 
 const heardOf = async (subject: string, reading: ReceiptReading): Promise<string> => {
   const vault = await aReadingVault(aReadingGenesis());
@@ -24,8 +25,8 @@ const heardOf = async (subject: string, reading: ReceiptReading): Promise<string
     date: '2025-12-31',
     total: 700,
     items: [],
-    account: testKey(subject).address,
   };
+  await storeTypedAccount(vault.store, subject, testKey(subject).address);
   await vault.receipts.keep(subject, document, correction);
   vault.clock.now += DAY_MS;
   await vault.receipts.sendDueBatches();

@@ -20,6 +20,7 @@ import { aCannedReader, aReadingVault } from '../testing/a-reading-vault.ts';
 import { openRights, send, signed, type Sent } from '../testing/a-rights.ts';
 import { access, Moto, REGION } from '../testing/cloud/moto.ts';
 import { ReceiptFolders } from './folders.ts';
+import { storeTypedAccount } from '../testing/typed-account.ts';
 
 const ANN = testKey('ann');
 const BEN = testKey('ben');
@@ -41,8 +42,11 @@ const aScenario = async (manifest: object = {}, genesis = aReadingGenesis()) => 
   );
   const add = (subject: string, reading: ReceiptReading) =>
     receipts.add({ subject, name: 'a.jpg', content: utf8(JSON.stringify(reading)) });
-  const keep = async (subject: string, reading: ReceiptReading, account?: string) =>
-    receipts.keep(subject, (await add(subject, reading)).document, { ...CORRECTION, account });
+  const keep = async (subject: string, reading: ReceiptReading, account?: string, correction = CORRECTION) => {
+    const { document } = await add(subject, reading);
+    if (account) await storeTypedAccount(vault.store, subject, account);
+    return receipts.keep(subject, document, correction);
+  };
   return { ...vault, reader, add, keep };
 };
 
@@ -108,7 +112,9 @@ describe("the person's way", () => {
         importedFrom: 'IMG_1.jpg',
       },
     ]);
-    await put({ account: ANN.address });
+    expect((await put({ account: ANN.address })).json).toMatchObject({ code: 'RequestInvalid' });
+    await storeTypedAccount(store, 'ann', ANN.address);
+    await put({});
     expect(Export.parse((await ask({ path: '/v1/export' })).json).receipts).toMatchObject([
       {
         document: read.document,
@@ -232,13 +238,9 @@ describe('as a task', () => {
 
   if (LONG_RUN)
     test("K4: a person's own receipt earns once, even if it was removed in between", async () => {
-      const { add, receipts } = await aScenario();
-      const keep = async (subject: string, text: string, account: string) =>
-        receipts.keep(subject, (await add(subject, aReceipt({ text }))).document, {
-          ...CORRECTION,
-          total: 700 + text.length,
-          account,
-        });
+      const { receipts, ...scenario } = await aScenario();
+      const keep = (subject: string, text: string, account: string) =>
+        scenario.keep(subject, aReceipt({ text }), account, { ...CORRECTION, total: 700 + text.length });
       const states = async (subject: string) =>
         (await receipts.list(subject)).receipts.map(({ reward }) => reward.state).toSorted();
       const { document } = await keep('ann', 'first picture', ANN.address);

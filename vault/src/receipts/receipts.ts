@@ -35,7 +35,7 @@ import { ReaderQueue, type VerifiedParse } from './reader-queue.ts';
 import { corrected, fieldsOf, isConfident } from './fields.ts';
 import { isKeptAlready, keepReceipt, receiptById, receiptOf, receiptsOf, type ReceiptToKeep } from './receipt-rows.ts';
 import { claimReward, UNSCORED_CLAIMS, type Claimant } from './rewards.ts';
-import { missingWalletWarning, takeTypedAccount } from './typed-account.ts';
+import { missingWalletWarning } from './missing-wallet.ts';
 import { DAY_MS, saveParseTask, saveVerdicts, sendBatch } from './tasks.ts';
 
 export interface ReceiptsOptions extends StatementSender {
@@ -346,10 +346,7 @@ export class Receipts {
       const found = await receiptOf(sql, subject, document);
       if (!found) throw new RequestRefused('NotFound');
       if (this.#options.manifest.retired && found.receipt.state !== 'kept') throw new RequestRefused('VaultRetired');
-      const warning =
-        correction.account === undefined
-          ? await missingWalletWarning(sql, subject)
-          : await takeTypedAccount(sql, store, { id: subject, name }, correction.account);
+      const warning = await missingWalletWarning(sql, subject);
       const fields = corrected(found.receipt.fields, correction);
       await this.#claimAndKeep(sql, { id: found.id, subject, fields }, claimant);
       return { ...(await receiptById(sql, found.id)), ...(warning && { warning }) };

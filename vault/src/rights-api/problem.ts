@@ -25,15 +25,6 @@ export const problems = {
   NotFound: { status: 404, detail: 'There is nothing at this address.' },
   MethodNotAllowed: { status: 405, detail: 'This address does not take this method.' },
   KeyTaken: { status: 409, detail: 'The key belongs to somebody already. Make another.' },
-  AccountIsKey: {
-    status: 422,
-    detail:
-      'This is your key, not the address of an account. Nothing was stored. Leave out the account, and set it with PUT /v1/account.',
-  },
-  AccountDiffers: {
-    status: 409,
-    detail: 'You have proved another account. Leave out the account, or change it with PUT /v1/account.',
-  },
   PayoutHeld: {
     status: 409,
     detail: 'A payout waits for your last change of wallet. Let that change finish, or cancel it first.',

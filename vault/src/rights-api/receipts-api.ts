@@ -52,7 +52,7 @@ export const Receipt = z
       score: z.int().optional(),
       amount: BaseUnits.optional(),
     }),
-    warning: z.strictObject({ code: z.enum(['AccountNotProved', 'AccountMissing']), message: z.string() }).optional(),
+    warning: z.strictObject({ code: z.literal('AccountMissing'), message: z.string() }).optional(),
     task: z
       .strictObject({ id: z.string(), height: z.string().optional() })
       .meta({ description: 'The parse task, and the block in which the masters verified its evidence.' }),
@@ -81,10 +81,6 @@ export const ReceiptCorrection = z
     city: name.optional(),
     total: cents,
     items: z.array(z.strictObject({ name, quantity: z.int().min(1), cents })).max(READING_LIMITS.items),
-    account: Address.optional().meta({
-      deprecated: true,
-      description: 'Names the account for all earnings of the person, without proof. Use PUT /v1/account.',
-    }),
   })
   .meta({ description: 'What the receipt says, as the person confirms it.' });
 export type ReceiptCorrection = z.infer<typeof ReceiptCorrection>;

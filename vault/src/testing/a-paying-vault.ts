@@ -14,6 +14,7 @@ import { registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
+import { storeTypedAccount } from './typed-account.ts';
 import { Dividends } from '../dividends/dividends.ts';
 import { Receipts } from '../receipts/receipts.ts';
 import { requestWallet } from '../store/subjects/wallet-changes.ts';
@@ -89,9 +90,11 @@ export const aPayingVault = async (terms: Terms = {}) => {
         content: utf8(`picture ${++total}`),
         ...(producer && { producer }),
       }),
+    /** `account` becomes the person's without a proof, as some stored accounts are. */
     keep: async (subject: string, account?: string): ReturnType<Receipts['keep']> => {
+      if (account) await storeTypedAccount(volume.store, subject, account);
       const { document } = await vault.add(subject);
-      return vault.receipts.keep(subject, document, { date: '2025-12-31', total, items: [], account });
+      return vault.receipts.keep(subject, document, { date: '2025-12-31', total, items: [] });
     },
     /** Settles a task that charges everybody, and closes the epoch. */
     closeEpoch: async (): Promise<void> => {

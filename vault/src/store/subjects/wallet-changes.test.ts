@@ -1,6 +1,5 @@
 /** K6: a change of wallet in the store, with its held payouts. The tests share a store, and each has its own people. */
 import { afterAll, describe, expect, test } from 'vitest';
-import { takeTypedAccount } from '../../receipts/typed-account.ts';
 import { aFolder, copiedIn, openStore } from '../../testing/a-store.ts';
 import { aRestorableStore } from '../../testing/restorable-store.ts';
 import { pendingOfAccount, unpaidOf } from '../dividends/accruals.ts';
@@ -128,22 +127,6 @@ describe('a held payout', () => {
     await cancelWalletChange(shared, 'cem');
     expect([await cem.ask(3), await cem.ask(2, [1]), await payable()]).toEqual([true, true, [1, 9]]);
   });
-});
-
-test('a typed address waits too, and replaces neither a proved wallet nor a change that holds a payout', async () => {
-  const ida = aPerson('ida');
-  await ida.ask(1, [], false);
-  const { subject } = await ida.owner();
-  const type = (wallet: number) =>
-    shared.write('key', (sql) => takeTypedAccount(sql, shared, { id: subject, name: 'ida' }, ida.address(wallet)));
-  expect((await type(2))?.message).toContain('after a week');
-  expect((await type(1))?.message).toContain('All your earnings go to this account');
-  await ida.hold();
-  await expect(type(3)).rejects.toThrow('PayoutHeld');
-  expect(await ida.wallets()).toEqual(['1 active', '2 waiting']);
-  await ida.ask(1);
-  await expect(type(2)).rejects.toThrow('AccountDiffers');
-  expect(await type(1)).toBeUndefined();
 });
 
 test('beyond the last sixteen, a wallet stays listed only if it is active or has a payout', async () => {
