@@ -126,6 +126,6 @@ test("owners' rules hold for them", async () => {
     () => approvals.of(actor).find(({ state }) => state === 'waiting'),
     60_000,
   );
-  await approvals.decide({ kind: 'approve', number: waiting.number, parameters: [] }, { needsPin: false });
+  await approvals.decide({ kind: 'approve', number: waiting.number, parameters: [] });
   expectNear((await asking).statements[0].rows[1].n, 200);
 });

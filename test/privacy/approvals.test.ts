@@ -1,5 +1,6 @@
 /** C5: a Vault counts the people whom the text that its owner approved describes. */
 import { expect, test } from 'vitest';
+import type { Decision } from '@scs/protocol/rules';
 import { aPilot } from '@scs/protocol/testing/pilot.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { reviewRequest } from '@scs/client/sql';
@@ -15,7 +16,7 @@ const PEOPLE = [
 ];
 const MANIFEST = { actors: [], rules: [{ actor: ROASTERY, statements: 'approved' }] };
 const FOR = { submitter: ROASTERY, usage: 'training' } as const;
-const adding = (planned: { sql: string; sqlPlan: string }) => ({
+const adding = (planned: Extract<Decision, { kind: 'add' }>['planned']) => ({
   ...FOR,
   kind: 'add' as const,
   parameters: [],
@@ -70,8 +71,7 @@ test("a text is added, approved and renewed only as planned with the Vault's tab
     { ...renewal, catalogue: other.catalogue },
     { ...renewal, catalogue: {} },
   ])
-    await expect(approvals.decide(decision, { needsPin: false })).rejects.toMatchObject(MISMATCH);
-  await expect(approvals.decide(renewal)).rejects.toThrow('Upgrade the plugin');
+    await expect(approvals.decide(decision)).rejects.toMatchObject(MISMATCH);
   expect([approvals.requests, await exactCount(own)]).toEqual([before, 235]);
 });
 

@@ -46,7 +46,7 @@ export const registrationDefinition: Definition = {
     'The statement that an actor signs to register, apply, amend its users or leave (N3, N4). kubectl symphony group register, join, amend and leave write it.',
   spec: RegistrationSpec,
   status: RegistrationStatus,
-  // Plugins up to 0.7 take any status for the masters' decision.
+  // The plugin takes any status for the masters' decision.
   initialStatus: 'none',
   columns: [
     { name: 'Role', jsonPath: '.spec.register.role', description: 'What the actor is.' },

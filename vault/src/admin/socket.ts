@@ -292,7 +292,7 @@ const activationRoutes: Routes = async ({ activation }, { route, request, say })
   }
 };
 
-const permissionRoutes: Routes = async ({ store, catalogues, approvals }, { route, request, url, say }) => {
+const permissionRoutes: Routes = async ({ store, approvals }, { route, request, url, say }) => {
   switch (route) {
     case 'POST /requests':
       for (const known of (await approvals?.listed()) ?? []) say(JSON.stringify(known));
@@ -300,8 +300,7 @@ const permissionRoutes: Routes = async ({ store, catalogues, approvals }, { rout
     case 'POST /decide': {
       const decision = Decision.parse(await bodyOf(request, MAX_DECISION_BYTES));
       if (!approvals) return failedOutcome('RequestUnknown', 'this Vault keeps no requests');
-      // An older plugin plans with the masters' catalogue, which is right if the Vault follows it.
-      say(JSON.stringify(await approvals.decide(decision, { needsPin: !catalogues?.followsVotes })));
+      say(JSON.stringify(await approvals.decide(decision)));
       return { ok: true };
     }
     case 'POST /resume': {

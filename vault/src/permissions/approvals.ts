@@ -210,13 +210,10 @@ export class Approvals {
     });
   }
 
-  /**
-   * Applies an owner's decision. Without `needsPin`, a decision may omit its catalogue. Throws
-   * DecisionError and StoreError.
-   */
-  decide(decision: Decision, { needsPin = true } = {}): Promise<StatementRequest> {
+  /** Applies an owner's decision. Throws DecisionError and StoreError. */
+  decide(decision: Decision): Promise<StatementRequest> {
     return this.#changes.run(async () => {
-      const request = requestAfter(decision, this.#decisionContext, needsPin);
+      const request = requestAfter(decision, this.#decisionContext);
       const { state, reason, decidedAt } = request;
       // The request itself comes last, so that no crash leaves it declined but allowed.
       if (state === 'declined')

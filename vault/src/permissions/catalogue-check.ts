@@ -3,7 +3,7 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import { tablesDiffering, type CataloguePin, type Decision } from '@scs/protocol/rules';
 
 interface Planning {
-  readonly pin: CataloguePin | undefined;
+  readonly pin: CataloguePin;
   readonly sqlPlans: readonly string[];
 }
 
@@ -16,13 +16,10 @@ const planningOf = (decision: Decision): Planning | undefined => {
   return planned && { pin: planned.catalogue, sqlPlans: [planned.sqlPlan] };
 };
 
-const UNPINNED = 'the approval does not say with which tables it was planned. Upgrade the plugin, and approve again';
-
 /** Says why the decision's plans don't fit the Vault's catalogue, if so. Throws PlanError. */
-export const catalogueProblem = (decision: Decision, catalogue: Catalogue, needsPin: boolean): string | undefined => {
+export const catalogueProblem = (decision: Decision, catalogue: Catalogue): string | undefined => {
   const planning = planningOf(decision);
   if (!planning) return undefined;
-  if (!planning.pin) return needsPin ? UNPINNED : undefined;
   const differing = tablesDiffering(planning.pin, planning.sqlPlans, catalogue);
   if (differing.length === 0) return undefined;
   return `the approval was planned with another definition of ${differing.join(', ')} than this Vault serves. Review and approve it again`;

@@ -77,9 +77,9 @@ test('a decision that does not fit changes nothing, and wakes no task', async ()
     [{ ...approve(1), parameters: day }, /can be parameters: age$/],
     [{ ...add(encodeSqlPlan(planOf([scan()]))), parameters: day }, /takes no parameter/],
     [{ ...approve(1), planned: add(aged('young')).planned }, /more than that text/],
-    [{ kind: 'renew', number: 1, sqlPlan: OLD }, /no approved text/],
-    [{ kind: 'renew', number: 2, sqlPlan: OLD }, /no approved text/],
-    [{ kind: 'renew', number: 3, sqlPlan: ELSEWHERE }, /reads no table/],
+    [{ kind: 'renew', number: 1, sqlPlan: OLD, catalogue }, /no approved text/],
+    [{ kind: 'renew', number: 2, sqlPlan: OLD, catalogue }, /no approved text/],
+    [{ kind: 'renew', number: 3, sqlPlan: ELSEWHERE, catalogue }, /reads no table/],
   ];
   for (const [decision, problem] of unfit)
     await expect(decide(decision)).rejects.toMatchObject({

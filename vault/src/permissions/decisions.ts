@@ -158,16 +158,13 @@ const applyDecision = (decision: Decision, context: DecisionContext): StatementR
   return approvedRequest(request, decision, manifest);
 };
 
-/**
- * Returns the request as the decision leaves it. A decision's pin identifies the table definitions
- * with which it was planned, and may be absent if `needsPin` is false. Throws DecisionError.
- */
-export const requestAfter = (decision: Decision, context: DecisionContext, needsPin = true): StatementRequest => {
+/** Returns the request as the decision leaves it. Throws DecisionError. */
+export const requestAfter = (decision: Decision, context: DecisionContext): StatementRequest => {
   try {
     const request = { ...applyDecision(decision, context), decidedAt: context.next.time };
     const unfit = parameterProblem(request);
     if (unfit !== undefined) throw new DecisionError('DecisionInvalid', unfit);
-    const problem = catalogueProblem(decision, context.catalogue, needsPin);
+    const problem = catalogueProblem(decision, context.catalogue);
     if (problem !== undefined) throw new DecisionError('CatalogueMismatch', problem);
     // A plan without a normal form could never be compared with a Task's.
     patternsOf(request);

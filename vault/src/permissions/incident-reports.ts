@@ -37,7 +37,7 @@ export const incidentRefusal = (store: VaultStore, asked: SignedTask): Refusal |
 interface Work {
   readonly task: string;
   readonly pod: string;
-  /** The seal key of the certified enclave. A sidecar of release 6 leaves it empty. */
+  /** The seal key of the certified enclave. */
   readonly lead: string;
 }
 

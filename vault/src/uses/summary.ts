@@ -37,6 +37,7 @@ export const vaultSummary = (
       uses: await usesByMonth(sql),
       consents: await consentHistory(sql, shownMonths(now)[0] ?? '', now),
       sources: [...sources],
+      suspended: store.suspensions.submitters,
       imports: await latestImports(sql),
     }),
     'summary',

@@ -205,7 +205,7 @@ export class UseLog {
   /** Throws StoreError. */
   async summary(sources: readonly SourceStatus[]): Promise<VaultSummary> {
     const { store, manifest } = this.#context;
-    return { ...(await vaultSummary(store, manifest, sources, Date.now())), suspended: store.suspensions.submitters };
+    return vaultSummary(store, manifest, sources, Date.now());
   }
 
   async #prepareReading({ verify }: UseQuery): Promise<void> {

@@ -165,7 +165,7 @@ export const peersService = (
       return { block };
     },
     last: () => {
-      const { certificate, time = 0, condition = '', links = [] } = log.last();
+      const { certificate, time, condition, links } = log.last();
       return {
         ...(certificate && { certificate: certificateToWire(certificate) }),
         time: BigInt(Math.floor(time)),
@@ -255,7 +255,7 @@ export const connectPeer = (
       const { certificate, time, condition, links } = await client.last({}, { timeoutMs: QUICK_MS });
       return {
         certificate: certificate && certificateFromWire(certificate),
-        time: time > 0n ? Number(time) : undefined,
+        time: Number(time),
         condition,
         links,
       };

@@ -38,7 +38,9 @@ const poll = (port: number, tls = tlsOf(1)): Promise<PeerTip> => {
 };
 
 const aMaster = async (master: number, admits = true): Promise<number> => {
-  const api = { log: { last: (): PeerTip => ({ certificate: undefined, time: 1, links: LINKS }) } } as PeersApi;
+  const api = {
+    log: { last: (): PeerTip => ({ certificate: undefined, time: 1, condition: '', links: LINKS }) },
+  } as PeersApi;
   const methods = peersService(api, { authorities, admits: () => admits, withinRate: () => true, logger: silent });
   const server = await serve('127.0.0.1:0', serverCredentials(tlsOf(master), authorities), authorities, 64, [
     { service: Peers, methods },

@@ -53,7 +53,7 @@ const provenLeadMs = (askedAt: number, peerTime: number, answeredAt: number): nu
   Math.max(0, askedAt - peerTime) + Math.min(0, answeredAt - peerTime);
 
 /** A peer may send any list, so only its first word on each other seat counts. */
-const linksReportedBy = (from: number, reported: PeerTip['links'] = []): MasterLink[] =>
+const linksReportedBy = (from: number, reported: PeerTip['links']): MasterLink[] =>
   Array.from({ length: MASTERS }, (_, to) => to).flatMap((to) => {
     const link = reported.find((one) => one.to === to);
     return link && to !== from ? { from, to, state: linkStateOf(link.state) } : [];
@@ -133,7 +133,7 @@ export class PeerMonitor {
     while (!signal.aborted) {
       try {
         const askedAt = clock.now();
-        const { certificate, time = askedAt, condition = '', links } = await peer.last();
+        const { certificate, time, condition, links } = await peer.last();
         this.#leadsMs.set(peer.index, provenLeadMs(askedAt, time, clock.now()));
         this.#heardAt = monotonic(clock);
         this.#conditions.set(peer.index, condition);

@@ -27,12 +27,12 @@ export interface VoteReply {
 export interface PeerTip {
   /** The certificate of its last decided block. */
   readonly certificate: Certificate | undefined;
-  /** The master's clock, in milliseconds. Older releases do not send it. */
-  readonly time: number | undefined;
-  /** The code of what hinders the master. It is empty if nothing does, and in older releases. */
-  readonly condition?: string;
-  /** Whether it hears each of the other two. Releases up to 9 send none. */
-  readonly links?: readonly { readonly to: number; readonly state: string }[];
+  /** The master's clock, in milliseconds. */
+  readonly time: number;
+  /** The code of what hinders the master. It is empty if nothing does. */
+  readonly condition: string;
+  /** Whether it hears each of the other two. */
+  readonly links: readonly { readonly to: number; readonly state: string }[];
 }
 
 export interface Peer {

@@ -7,6 +7,7 @@ const summary: VaultSummary = {
   tables: [{ name: 'retail.purchase', usages: ['analytics'] }],
   submitters: [{ address: 'ruled', budgetPercent: 25 }, { address: 'free' }, { address: 'heavy' }],
   uses: [],
+  suspended: [],
   consents: [
     { usage: 'analytics', month: '', granted: 10, revoked: 0 },
     { usage: 'analytics', month: '2026-05', granted: 2, revoked: 5 },

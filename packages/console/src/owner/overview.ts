@@ -103,7 +103,7 @@ export const overviewOf = (
     answered: countOf(uses.filter(({ outcome }) => outcome === 'answered')),
     turnedAway: countOf(uses.filter(({ outcome }) => ['refused', 'declined', 'needs-approval'].includes(outcome))),
     tableNotices: summary.tableNotices ?? [],
-    suspended: (summary.suspended ?? []).map(nameOf),
+    suspended: summary.suspended.map(nameOf),
     earned: earnedBy(uses),
     earnedByMonth: months.map((month) => earnedBy(uses.filter((use) => use.month === month))),
     submitters: [...Map.groupBy(uses, ({ submitter }) => submitter)]

@@ -95,11 +95,8 @@ export const StatementRequest = z.object({
 });
 export type StatementRequest = z.infer<typeof StatementRequest>;
 
-/**
- * The digests of the tables that the owner planned with. The Vault checks them once, and does not
- * store them. Plugins up to release 7 send none.
- */
-const catalogue = CataloguePin.optional();
+/** The digests of the tables that the owner planned with. The Vault checks them once, and does not store them. */
+const catalogue = CataloguePin;
 /** A text, and the plan that the owner's own planner made of it. */
 const planned = z.object({ sql, sqlPlan, planner, catalogue });
 export const Decision = z.discriminatedUnion('kind', [

@@ -25,8 +25,8 @@ export const VaultSummary = z.object({
   /** People whose consent began or ended in a month. The month is empty for all earlier ones. */
   consents: z.array(z.object({ usage: z.string(), month: z.string(), granted: z.int(), revoked: z.int() })),
   sources: z.array(SourceStatus),
-  /** The addresses of suspended submitters. A Vault of release 5 has none. */
-  suspended: z.array(z.string()).optional(),
+  /** The addresses of suspended submitters. */
+  suspended: z.array(z.string()),
   /** Sentences about changed tables that need the owner. */
   tableNotices: z.array(z.string()).optional(),
   /** The latest, newest first. */
