@@ -1053,6 +1053,46 @@ spec:
                             enum:
                               - granted
                               - revoked
+                          grantedAt:
+                            description: Columns in which a time means a grant at that time, in place of `state` and `time`.
+                            minItems: 1
+                            maxItems: 4
+                            type: array
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 200
+                              description: Name of a column.
+                          objections:
+                            description: Further columns in which an objection revokes the row's usages, whatever its state.
+                            maxItems: 50
+                            type: array
+                            items:
+                              type: object
+                              properties:
+                                column:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 200
+                                  description: Column that may hold an objection.
+                                is:
+                                  description: Values that object, in any letter case. Without it, each value does, but no empty cell.
+                                  maxItems: 50
+                                  type: array
+                                  items:
+                                    type: string
+                                    maxLength: 200
+                                    description: A value.
+                                isNot:
+                                  description: Values that do not object.
+                                  maxItems: 50
+                                  type: array
+                                  items:
+                                    type: string
+                                    maxLength: 200
+                                    description: A value.
+                              required:
+                                - column
                           time:
                             description: Columns with the decision's time; the first with a value counts.
                             minItems: 1

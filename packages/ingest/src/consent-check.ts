@@ -14,7 +14,7 @@ import {
   type SampledFile,
   type Say,
 } from './check.ts';
-import { proposeConsents } from './consent-proposal.ts';
+import { overlookedObjections, proposeConsents, unusedColumns, type ColumnValues } from './consent-proposal.ts';
 import { rowsOf } from './guess/profile.ts';
 import { toYamlFlow } from './guess/settings.ts';
 import type { ImportNote } from './import-note.ts';
@@ -36,17 +36,25 @@ export interface GivenConsentSettings {
   readonly subject?: string | undefined;
 }
 interface ConsentCheck extends SampledFile, GivenConsentSettings {
+  /** Reads the whole file, because a column of objections may be empty in its first rows. */
+  readonly values: (csv: ConsentMapping['csv']) => Promise<readonly ColumnValues[]>;
   readonly attempt: (mapping: ConsentMapping) => Promise<ConsentTrial>;
 }
 
-const proposeAndPrint = async (checking: ConsentCheck, say: Say): Promise<ConsentMapping> => {
-  const { csv, questions, ...sample } = await sampleFile(checking, say);
-  const proposal = proposeConsents(sample, checking.timeZone, checking.subject);
+interface Chosen {
+  readonly mapping: ConsentMapping;
+  readonly columns: readonly ColumnValues[];
+}
+
+const proposeAndPrint = async (checking: ConsentCheck, say: Say): Promise<Chosen> => {
+  const { csv, questions } = await sampleFile(checking, say);
+  const columns = await checking.values(csv);
+  const proposal = proposeConsents(columns, checking.timeZone, checking.subject);
   const mapping = { ...proposal.mapping, ...(Object.keys(csv).length > 0 && { csv }) };
   const { unmatched: _default, ...printedMapping } = mapping;
   section(say, 'Proposed for spec.sources:', [
     `- format: ${checking.format}`,
-    `  path: ${toYamlFlow(checking.name || 'FILE')}`,
+    '  path: consents/ # a folder, in which each export has a name of its own',
     '  consents:',
     ...Object.entries(printedMapping).map(([key, value]) => `    ${key}: ${toYamlFlow(value)}`),
   ]);
@@ -54,12 +62,20 @@ const proposeAndPrint = async (checking: ConsentCheck, say: Say): Promise<Consen
     `--mapping '${JSON.stringify(printedMapping).replaceAll("'", '\\u0027')}'`,
   ]);
   section(say, 'For you to decide:', [...questions, ...proposal.questions]);
-  return mapping;
+  return { mapping, columns };
+};
+
+const reviewAndPrint = async (checking: ConsentCheck, mapping: ConsentMapping, say: Say): Promise<Chosen> => {
+  const columns = await checking.values(mapping.csv);
+  section(say, 'For you to decide:', overlookedObjections(columns, mapping));
+  return { mapping, columns };
 };
 
 /** Reports its findings to `say`. Throws the ImportError with which an import would refuse. */
 export const checkConsentFile = async (checking: ConsentCheck, say: Say): Promise<void> => {
-  const chosen = checking.mapping ?? (await proposeAndPrint(checking, say));
+  const { mapping: chosen, columns } = checking.mapping
+    ? await reviewAndPrint(checking, checking.mapping, say)
+    : await proposeAndPrint(checking, say);
   const mapping = { ...chosen, subject: checking.subject ?? chosen.subject };
   const { counts, first, losses, notes } = await checking.attempt(mapping);
   const decisions = rowsOf(counts);
@@ -70,6 +86,8 @@ export const checkConsentFile = async (checking: ConsentCheck, say: Say): Promis
   );
   section(say, 'In all:', counts.map(({ usage, state, rows }) => `${usage}: ${rows} ${state}`).toSorted());
   section(say, 'Notes:', textsOf(notes));
+  const unused = unusedColumns(columns, mapping).map(({ name }) => name);
+  section(say, 'Columns that are not used:', unused.length === 0 ? [] : [unused.join(', ')]);
   section(say, 'What would be lost:', losses.map(describeLoss));
   say('');
   say(

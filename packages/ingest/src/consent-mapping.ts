@@ -24,7 +24,12 @@ export const foldCell = (text: string): string => normalizeName(text).toLowerCas
 /** The texts that leave a state or a time empty. */
 export const EMPTY_CELLS = ['', ...MARKERS];
 
-export const usageReadings = ({ usages, state, time = [] }: ConsentMapping): readonly UsageReading[] =>
+export const usageReadings = ({
+  usages,
+  state,
+  grantedAt = [],
+  time = grantedAt,
+}: ConsentMapping): readonly UsageReading[] =>
   usages.map((entry) => ({
     usage: entry.usage,
     purposes: entry.purposes?.map(foldCell),
@@ -76,14 +81,15 @@ const STRPTIME_FORMAT = /^(?=.*%-?[Yy])(?=.*%-?d)([^%]|%-?[aAbBdfgHImMpSyYz])+$/
 
 const usageProblem = (
   { purposes = [], state }: UsageReading,
-  { purpose, defaultState, revokedAt }: ConsentMapping,
+  { purpose, defaultState, grantedAt, revokedAt, objections = [] }: ConsentMapping,
 ): string | undefined => {
   const namesPurposeColumn = purpose !== undefined;
   const listsPurposes = purposes.length > 0;
   if (namesPurposeColumn !== listsPurposes)
     return 'purposes lists values of the column that purpose names, so set both or neither';
   if (state !== undefined && defaultState !== undefined) return 'set state or defaultState, not both';
-  if (state === undefined && defaultState === undefined && revokedAt === undefined)
+  if (grantedAt && (state ?? defaultState) !== undefined) return 'grantedAt takes the place of state and defaultState';
+  if ((state ?? defaultState ?? grantedAt ?? revokedAt ?? objections[0]) === undefined)
     return 'name the column of the state, or set defaultState';
   return undefined;
 };
@@ -114,13 +120,18 @@ export const consentFieldsOf = (mapping: ConsentMapping): readonly ImportField[]
   const problem = problemOf(mapping);
   if (problem !== undefined) throw new ImportError('MappingInvalid', problem);
   const readings = usageReadings(mapping);
-  const required = [mapping.purpose];
+  const required = [mapping.purpose, ...(mapping.objections ?? []).map(({ column }) => column)];
   for (const { state, time } of readings) {
     required.push(state);
     // Several columns of times are alternatives, so a file may lack any of them.
     if (time.length === 1) required.push(time[0]);
   }
-  const columns = new Set([...required, ...readings.flatMap(({ time }) => time), ...validityColumns(mapping)]);
+  const columns = new Set([
+    ...required,
+    ...readings.flatMap(({ time }) => time),
+    ...(mapping.grantedAt ?? []),
+    ...validityColumns(mapping),
+  ]);
   const parts = [...columns]
     .filter((from) => from !== undefined)
     .map((from): ImportField => {

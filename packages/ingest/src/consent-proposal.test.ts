@@ -4,7 +4,7 @@ import { proposeConsents } from './consent-proposal.ts';
 const propose = (cells: Readonly<Record<string, string>>, given?: string) => {
   const row = { ...cells, status: 'granted' };
   return proposeConsents(
-    { columns: Object.keys(row).map((name) => ({ name })), rows: [Object.values(row)] } as never,
+    Object.entries(row).map(([name, value]) => ({ name, values: [value] })),
     undefined,
     given,
   );

@@ -1,38 +1,32 @@
 /**
- * Proposes a mapping for an export of consents. It knows the words of Klaviyo, OneTrust, Mailchimp,
- * Salesforce and Shopify, and a person reviews its guess. An unknown state is never granted.
+ * Proposes a mapping for an export of consents, which a person reviews. It grants only where heading
+ * and value are both known to mean yes, and no other column is in doubt. Otherwise it asks.
  */
 import type { ConsentKind, ConsentMapping } from '@scs/protocol/resources';
-import { EMPTY_CELLS } from './consent-mapping.ts';
+import { columnFinder } from './column-names.ts';
+import { consentFieldsOf, EMPTY_CELLS } from './consent-mapping.ts';
 import { isEnd, timeReader } from './consent-times.ts';
+import {
+  isDoubtful,
+  MAX_VALUES,
+  objectionIn,
+  sortStates,
+  stateColumnOf,
+  type Column,
+  type Objection,
+} from './guess/consent-states.ts';
+import { bare, headingMeaningOf, isPositivePurpose, isSwitch, speaksOfObjection } from './guess/consent-words.ts';
 import { isPersonHeading, isSubjectHeading } from './guess/person-column.ts';
-import type { FirstRows } from './guess/profile.ts';
+import { toYamlFlow } from './guess/settings.ts';
 import { normalizeName } from './spelling.ts';
 import { guessSubjectKind } from './subject-names.ts';
 
-type States = Record<'granted' | 'revoked' | 'ignored', string[]>;
-const states = (granted: string, revoked: string, ignored = ''): States => ({
-  granted: granted.split(' '),
-  revoked: revoked.split(' '),
-  ignored: ignored.split(' ').filter(Boolean),
-});
-/**
- * Each entry has one system's words for granted, revoked and ignored. A proposal lists all of them,
- * because a later export may have states that this one lacks.
- */
-const VOCABULARIES: readonly States[] = [
-  states('granted', 'revoked'),
-  states('SUBSCRIBED', 'UNSUBSCRIBED', 'NEVER_SUBSCRIBED'),
-  states('subscribed', 'unsubscribed cleaned', 'pending transactional nonsubscribed archived'),
-  states('ACTIVE', 'WITHDRAWN EXPIRED OPT_OUT HARD_OPT_OUT NO_CONSENT', 'PENDING ALWAYS_ACTIVE'),
-  states('OptIn', 'OptOut OptOutPending', 'OptInPending Seen NotSeen'),
-];
-/** Common words for the states, outside any one system's vocabulary. */
-const WORDS = states(
-  'optedin confirmed consented accepted given true yes y 1',
-  'optedout declined denied rejected suppressed notgiven false no n 0',
-  'notsubscribed unknown',
-);
+/** A column of a file, with the distinct values of all its rows. */
+export interface ColumnValues {
+  readonly name: string;
+  readonly values: readonly string[];
+}
+
 const PURPOSES: readonly (readonly [ConsentKind, RegExp])[] = [
   ['matching', /^matching$|clean.?room|match and combine/i],
   ['marketing', /market|newsletter|advert|promot|offers/i],
@@ -48,75 +42,48 @@ const TIME_FORMATS = [
   'unix-millis',
 ];
 const TIME_NAMES = [/^time$/, /lasttransaction/, /^capture|consent/, /modified|changed|updated/, /time|date/];
-/** Matches the name of a column in which "true" means that the person objects. */
-const NEGATED = /opt(ed)?out|unsub|donot|suppress|withdraw|revo[kc]/;
-
-const BOOLEAN_PAIRS = [
-  ['true', 'false'],
-  ['yes', 'no'],
-  ['y', 'n'],
-  ['1', '0'],
-];
-/** A mapping may list so many purposes of one usage, and so many columns of one kind of time. */
-const MAX_PURPOSES = 50;
+/** A mapping may list so many columns of one kind of time. */
 const MAX_TIME_COLUMNS = 4;
 const MAX_SHOWN_PURPOSES = 10;
 
 /** Adds a question for the person who reviews the proposal. */
 type Ask = (question: string) => void;
-interface Column {
-  readonly name: string;
-  /** The name in lower case, with letters and digits only. */
-  readonly bare: string;
-  /** The distinct cells that have a value. */
-  readonly cells: readonly string[];
-}
-const bare = (text: string): string => text.toLowerCase().replaceAll(/[^\p{L}\d]/gu, '');
 const firstMatching = (columns: readonly Column[], ...patterns: readonly RegExp[]): Column | undefined =>
   patterns.flatMap((pattern) => columns.filter((column) => pattern.test(column.bare)))[0];
-const isTimeColumn = (column: Column): boolean =>
-  /time|date|stamp|(ed|en)(at|on)$|effective|changed$/.test(column.bare) && !/zone/.test(column.bare);
+const isTimeColumn = ({ bare: name, cells }: Column): boolean =>
+  /time|date(?!s)|stamp|(ed|en|mails|out|in)(at|on)$|effective|changed$/.test(name) &&
+  !/zone/.test(name) &&
+  !isSwitch(cells.filter(isEnd));
+const usageOf = (text: string): ConsentKind | undefined => PURPOSES.find(([, pattern]) => pattern.test(text))?.[0];
 
-const meaningOf = (cell: string): keyof States | undefined =>
-  (['granted', 'revoked', 'ignored'] as const).find((state) =>
-    [...VOCABULARIES, WORDS].some((known) => known[state].map(bare).includes(bare(cell))),
-  );
-/** Sorts the values of a column of states into granted, revoked and ignored. */
-const statesIn = (column: Column): States => {
-  const coversCells = (known: States, fold: (text: string) => string): boolean =>
-    column.cells.every((cell) => Object.values(known).flat().map(fold).includes(fold(cell)));
-  const vocabulary =
-    VOCABULARIES.find((known) => coversCells(known, (text) => text)) ??
-    VOCABULARIES.find((known) => coversCells(known, (text) => text.toLowerCase()));
-  if (vocabulary) return vocabulary;
-  const booleanPair = BOOLEAN_PAIRS.find((pair) => column.cells.every((cell) => pair.includes(cell.toLowerCase())));
-  const cells = booleanPair ?? column.cells;
-  const granted = cells.filter((cell) => meaningOf(cell) === 'granted');
-  const revoked = cells.filter((cell) => meaningOf(cell) === 'revoked');
-  const ignored = cells.filter((cell) => meaningOf(cell) === 'ignored');
-  // In a column such as opt_out, "true" revokes. "false" is ignored, because not having opted out
-  // is no consent unless the enterprise says so.
-  return booleanPair && NEGATED.test(column.bare)
-    ? { granted: [], revoked: granted, ignored: revoked }
-    : { granted, revoked, ignored };
-};
-
-const proposeUsages = (purpose: Column | undefined, ask: Ask): ConsentMapping['usages'] => {
+/** `doubts` names the purposes under which a yes may be an objection. */
+const proposeUsages = (
+  purpose: Column | undefined,
+  state: Column | undefined,
+  ask: Ask,
+): { readonly usages: ConsentMapping['usages']; readonly doubts: readonly string[] } => {
   if (!purpose) {
-    ask('Is marketing the usage that these people consent to? The others are analytics, training and personal.');
-    return [{ usage: 'marketing' }];
+    const usage = usageOf(state?.name ?? '') ?? 'marketing';
+    ask(
+      `Is ${usage} the usage that these people consent to? The usages are marketing, analytics, training and personal.`,
+    );
+    return { usages: [{ usage }], doubts: [] };
   }
-  const usageOf = (cell: string): ConsentKind | undefined => PURPOSES.find(([, pattern]) => pattern.test(cell))?.[0];
-  const usages = PURPOSES.map(([usage]) => ({
+  const known = PURPOSES.map(([usage]) => ({
     usage,
-    purposes: purpose.cells.filter((cell) => usageOf(cell) === usage).slice(0, MAX_PURPOSES),
+    purposes: purpose.cells.filter((cell) => usageOf(cell) === usage).slice(0, MAX_VALUES),
   })).filter(({ purposes }) => purposes.length > 0);
   if (purpose.bare !== 'usage') {
     const unknown = purpose.cells.filter((cell) => usageOf(cell) === undefined).slice(0, MAX_SHOWN_PURPOSES);
     const hint = unknown.length > 0 ? ` Not recognised: ${unknown.join(', ')}.` : '';
     ask(`Which values of ${purpose.name} stand for which usage?${hint}`);
   }
-  return usages.length > 0 ? usages : [{ usage: 'marketing', purposes: purpose.cells.slice(0, 1) }];
+  const usages = known.length > 0 ? known : [{ usage: 'marketing' as const, purposes: purpose.cells.slice(0, 1) }];
+  const listed = new Set(usages.flatMap(({ purposes }) => purposes));
+  const doubts = purpose.cells.filter((cell) =>
+    listed.has(cell) ? !isPositivePurpose(cell) : speaksOfObjection(cell),
+  );
+  return { usages, doubts: doubts.slice(0, MAX_SHOWN_PURPOSES) };
 };
 const proposeTimeFormat = (
   cells: readonly string[],
@@ -134,29 +101,13 @@ const proposeTimeFormat = (
   if (isLocal && timeZone === undefined) ask('The times have no offset. In which timeZone are they?');
   return { ...(timeFormat !== undefined && { timeFormat }), ...(isLocal && { timeZone: timeZone ?? 'UTC' }) };
 };
-/**
- * Returns the columns whose name and at least half of whose values suggest a consent's state. Those
- * for e-mail come first, and those for other channels last.
- */
-const stateColumns = (columns: readonly Column[]): readonly Column[] => {
-  const isState = ({ bare: name, cells }: Column): boolean =>
-    /consent|status|state|opt|subscri|permission|marketing|newsletter|donot/.test(name) &&
-    2 * cells.filter(meaningOf).length >= Math.max(1, cells.length);
-  const rank = ({ bare: name }: Column): number => {
-    const otherChannelPenalty = /sms|phone|call|fax|push|double/.test(name) ? 2 : 0;
-    const emailBonus = /consent|email/.test(name) ? 1 : 0;
-    return otherChannelPenalty - emailBonus;
-  };
-  return columns.filter((column) => !isTimeColumn(column) && isState(column)).toSorted((a, b) => rank(a) - rank(b));
-};
 
 const namesOf = (columns: readonly Column[]): string[] => columns.map(({ name }) => name);
 
-const columnsOf = ({ columns, rows }: FirstRows): Column[] =>
-  columns.map(({ name }, i) => {
-    const distinct = new Set(rows.map((row) => normalizeName(row[i] ?? '')));
-    return { name, bare: bare(name), cells: [...distinct].filter((cell) => !EMPTY_CELLS.includes(cell)) };
-  });
+const columnOf = ({ name, values }: ColumnValues): Column => {
+  const cells = [...new Set(values.map(normalizeName))].filter((cell) => !EMPTY_CELLS.includes(cell));
+  return { name, bare: bare(name), cells };
+};
 
 const likelySubject = (filled: readonly Column[]): Column | undefined =>
   firstMatching(filled, /^subject$/, /^(datasubject)?identifier(value)?$/, /^(contact|person)?email(address)?$/) ??
@@ -184,97 +135,170 @@ interface TimeColumns {
   readonly decidedAt: readonly Column[];
   readonly validFrom: readonly Column[];
   readonly endedAt: readonly Column[];
+  /** The file has no state, and `decidedAt` has the times at which people opted in. */
+  readonly isOptIn: boolean;
   /** Mailchimp exports one file for each state, and only the columns of times tell them apart. */
   readonly isMailchimp: boolean;
 }
 
+const isTimeOfOptIn = ({ name }: Column): boolean => {
+  const event = name.replace(/[\W_]*(at|on|date|time|timestamp)$/i, '');
+  return headingMeaningOf(event) === 'positive' && /opt(ed)?in|subscribed|consented|given/.test(bare(event));
+};
+
 const timeColumnsOf = (columns: readonly Column[], state: Column | undefined): TimeColumns => {
   const times = columns.filter(isTimeColumn);
-  const endedAt = times.filter(
-    (column) => NEGATED.test(column.bare) || /effectiveto|expir|cleantime/.test(column.bare),
-  );
+  const endedAt = times
+    .filter((column) => speaksOfObjection(column.name) || /effectiveto|expir|cleantime/.test(column.bare))
+    .slice(0, MAX_TIME_COLUMNS);
   const validFrom = columns.filter((column) => /^(effective|valid)from/.test(column.bare)).slice(0, MAX_TIME_COLUMNS);
   const candidates = times.filter((column) => !endedAt.includes(column) && !validFrom.includes(column));
 
   const signUps = ['confirmtime', 'optintime'].flatMap((name) => candidates.filter((column) => column.bare === name));
-  if (!state && signUps.length > 0) return { decidedAt: signUps, validFrom, endedAt, isMailchimp: true };
+  const optIns = signUps.length > 0 ? signUps : candidates.filter(isTimeOfOptIn).slice(0, 1);
+  if (!state && optIns.length > 0)
+    return { decidedAt: optIns, validFrom, endedAt, isOptIn: true, isMailchimp: signUps.length > 0 };
   // The likeliest time is named after the state, as "Consent Date" is after "Consent".
   const patterns = state ? [new RegExp(`^${state.bare}`), ...TIME_NAMES] : TIME_NAMES;
   const decision = firstMatching(candidates, ...patterns);
-  return { decidedAt: decision ? [decision] : [], validFrom, endedAt, isMailchimp: false };
+  return { decidedAt: decision ? [decision] : [], validFrom, endedAt, isOptIn: false, isMailchimp: false };
 };
 
-const proposeDefaultState = ({ isMailchimp }: TimeColumns, ask: Ask): Pick<ConsentMapping, 'defaultState'> => {
-  if (isMailchimp) {
+type StateSettings = Pick<ConsentMapping, 'state' | 'granted' | 'revoked' | 'ignored' | 'grantedAt' | 'defaultState'>;
+
+/** Asks about the `doubts`, which may hide objections. `grant` is the setting that is held back until then. */
+const askBeforeGranting = (doubts: readonly string[], grant: string, ask: Ask): void =>
+  ask(
+    `Nobody is granted yet, because the meaning of ${doubts.join(', ')} is not known. Add each column that holds objections to objections, as { column: NAME, is: [VALUE] }, and list only purposes that a yes permits. Then write ${grant}.`,
+  );
+
+const proposeStates = (
+  state: Column,
+  { hasPurposes, hasTimes, doubts }: { hasPurposes: boolean; hasTimes: boolean; doubts: readonly string[] },
+  ask: Ask,
+): StateSettings => {
+  const { granted, revoked, ignored, undecided } = sortStates(state, hasPurposes);
+  if (undecided.length > 0)
     ask(
-      'Rows without UNSUB_TIME or CLEAN_TIME are granted. Is the file of non-subscribed contacts kept out of this source?',
+      `What does ${undecided.join(', ')} in ${state.name} mean? Write each value under granted, revoked or ignored. A yes may be an objection, as in a column "Frozen".`,
     );
-    return { defaultState: 'granted' };
-  }
-  ask('No column has a state, so each row revokes. If these people consent, write defaultState: granted.');
-  return { defaultState: 'revoked' };
-};
-
-const proposeStates = (state: Column, times: TimeColumns, ask: Ask): States & { readonly state: string } => {
-  const listed = statesIn(state);
-  if (listed.granted.length === 0)
-    ask(`No value of ${state.name} is known to grant. Which one does? Write it as granted.`);
-  if (times.decidedAt.length === 0 && times.validFrom.length === 0) {
+  if (doubts.length > 0 && granted.length > 0) askBeforeGranting(doubts, `granted: ${toYamlFlow(granted)}`, ask);
+  if (!hasTimes) {
     ask(
       'A grant needs a time. Write its column as time, or the time of this export as exportedAt: 2026-03-01T09:00:00Z.',
     );
-    if (listed.revoked.length > 0)
+    if (revoked.length > 0)
       ask(
-        `Does ${listed.revoked.join(' or ')} in ${state.name} revoke, even a consent that another source gave? If it only means that the person never signed up here, move it from revoked to ignored.`,
+        `Does ${revoked.join(' or ')} in ${state.name} revoke, even a consent that another source gave? If it only means that the person never signed up here, move it from revoked to ignored.`,
       );
   }
-  return { state: state.name, ...listed };
+  return { state: state.name, granted: doubts.length > 0 ? [] : granted, revoked, ignored };
+};
+
+const proposeWithoutState = (
+  { decidedAt, isOptIn, isMailchimp }: TimeColumns,
+  { hasObjections, doubts }: { hasObjections: boolean; doubts: readonly string[] },
+  ask: Ask,
+): StateSettings => {
+  if (isMailchimp) ask('Is the file of non-subscribed contacts kept out of this source? Its times would grant.');
+  const grantedAt = namesOf(decidedAt);
+  if (isOptIn && doubts.length === 0) return { grantedAt };
+  if (isOptIn) {
+    askBeforeGranting(doubts, `grantedAt: ${toYamlFlow(grantedAt)} in place of state and granted`, ask);
+    return { state: grantedAt[0]!, granted: [] };
+  }
+  if (hasObjections) {
+    ask(
+      'Nobody is granted, because not having objected is no consent. If everybody in this file has objected, write defaultState: revoked.',
+    );
+    if (doubts.length > 0) ask(`Does ${doubts.join(', ')} hold objections too? Then add it to objections.`);
+    return {};
+  }
+  ask(
+    'No column is known to have a state, so each row revokes. If one has, write it as state, with granted and revoked.',
+  );
+  return { defaultState: 'revoked' };
 };
 
 const proposeTimes = (
-  { decidedAt, validFrom, endedAt, isMailchimp }: TimeColumns,
+  { decidedAt, validFrom, endedAt, isOptIn, isMailchimp }: TimeColumns,
   timeZone: string | undefined,
   ask: Ask,
 ): Pick<ConsentMapping, 'time' | 'validFrom' | 'revokedAt' | 'timeFormat' | 'timeZone'> => {
   const endNames = namesOf(endedAt);
   if (isMailchimp) endNames.push('UNSUB_TIME', 'CLEAN_TIME');
   const revokedAt = [...new Set(endNames)].slice(0, MAX_TIME_COLUMNS);
-  const startCells = [...decidedAt, ...validFrom].flatMap(({ cells }) => cells);
-  const endCells = endedAt.flatMap(({ cells }) => cells.filter(isEnd));
+  const cells = [...decidedAt, ...validFrom, ...endedAt].flatMap((column) => column.cells.filter(isEnd));
   return {
-    ...(decidedAt.length > 0 && { time: namesOf(decidedAt) }),
+    ...(decidedAt.length > 0 && !isOptIn && { time: namesOf(decidedAt) }),
     ...(validFrom.length > 0 && { validFrom: namesOf(validFrom) }),
     ...(revokedAt.length > 0 && { revokedAt }),
-    ...proposeTimeFormat([...startCells, ...endCells], timeZone, ask),
+    ...proposeTimeFormat(cells, timeZone, ask),
   };
 };
 
+/** In a list of suppressions, a column such as "Suppression Reason" explains a row, and picks none. */
+const picksRows = (column: Column): boolean =>
+  objectionIn(column) !== undefined &&
+  (isSwitch(column.cells) || !/reason|source|type|method|note|comment/.test(column.bare));
+
 export const proposeConsents = (
-  sample: FirstRows,
+  values: readonly ColumnValues[],
   timeZone?: string,
   givenSubject?: string,
 ): { readonly mapping: ConsentMapping; readonly questions: readonly string[] } => {
   const questions: string[] = [];
   const ask: Ask = (question) => questions.push(question);
-  const columns = columnsOf(sample);
+  const columns = values.map(columnOf);
   const filled = columns.filter(({ cells }) => cells.length > 0);
-  const [state, ...otherStates] = stateColumns(filled);
-  const purpose = firstMatching(filled, /^usage$/, /purpose(name|label)?$/, /purpose(id|guid)$/);
-  const times = timeColumnsOf(columns, state);
-
   const subject = proposeSubject(filled, givenSubject, ask);
-  const stateSettings = state ? proposeStates(state, times, ask) : proposeDefaultState(times, ask);
-  if (otherStates.length > 0)
+  const purpose = firstMatching(filled, /^usage$/, /purpose(name|label)?$/, /purpose(id|guid)$/);
+  const rest = columns.filter((column) => column.bare !== bare(subject) && column !== purpose);
+  const state = stateColumnOf(rest.filter((column) => !isTimeColumn(column)));
+  const times = timeColumnsOf(rest, state);
+
+  const used = [state, ...times.decidedAt, ...times.validFrom, ...times.endedAt];
+  // One mapping reads all of Mailchimp's files, and only one of them has the details of UNSUB_TIME.
+  const others = rest.filter(
+    (column) => !used.includes(column) && !(times.isMailchimp && /^(unsub|clean)_/i.test(column.name)),
+  );
+  const isList = !state && !times.isOptIn && !others.some(picksRows);
+  const objections = isList ? [] : others.flatMap((column): Objection[] | Objection => objectionIn(column) ?? []);
+  if (objections.length > 0)
     ask(
-      `Do these columns decide on a usage too: ${namesOf(otherStates).join(', ')}? Each usage can name its own state and time.`,
+      `A row revokes if it has an objection in ${objections.map(({ column }) => column).join(' or ')}. Is one of these about something else? Then take it out of objections.`,
     );
+  const { usages, doubts: doubtfulPurposes } = proposeUsages(purpose, state, ask);
+  const doubts = [
+    ...others.filter(isDoubtful).map(({ name }) => `the column ${name}`),
+    ...doubtfulPurposes.map((name) => `the purpose ${name}`),
+  ];
+  const hasTimes = times.decidedAt.length + times.validFrom.length > 0;
   const mapping: ConsentMapping = {
     subject,
     ...(purpose && { purpose: purpose.name }),
-    usages: proposeUsages(purpose, ask),
-    ...stateSettings,
+    usages,
+    ...(state
+      ? proposeStates(state, { hasPurposes: purpose !== undefined, hasTimes, doubts }, ask)
+      : proposeWithoutState(times, { hasObjections: objections.length > 0, doubts }, ask)),
+    ...(objections.length > 0 && { objections }),
     ...proposeTimes(times, timeZone, ask),
     unmatched: 'refuse',
   };
   return { questions, mapping };
+};
+
+export const unusedColumns = (columns: readonly ColumnValues[], mapping: ConsentMapping): readonly ColumnValues[] => {
+  const find = columnFinder(columns);
+  const used = consentFieldsOf(mapping).flatMap(({ from }) => find(from)?.columns ?? []);
+  return columns.filter((column) => !used.includes(column));
+};
+
+/** Asks about the columns of objections that an owner's mapping does not read. */
+export const overlookedObjections = (columns: readonly ColumnValues[], mapping: ConsentMapping): readonly string[] => {
+  if (mapping.defaultState === 'revoked') return [];
+  return unusedColumns(columns, mapping).flatMap((column) => {
+    const objection = objectionIn(columnOf(column));
+    return objection ? `Does ${column.name} hold objections? Then add ${toYamlFlow(objection)} to objections.` : [];
+  });
 };

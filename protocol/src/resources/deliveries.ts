@@ -82,6 +82,18 @@ export const consentFields = {
   revoked: cells('States that revoke.'),
   ignored: cells('States that say nothing, beside an empty cell. Any other state does not map.'),
   defaultState: z.enum(['granted', 'revoked']).optional().describe('State of all rows, in place of `state`.'),
+  grantedAt: columns('Columns in which a time means a grant at that time, in place of `state` and `time`.'),
+  objections: z
+    .array(
+      z.object({
+        column: column('Column that may hold an objection.'),
+        is: cells('Values that object, in any letter case. Without it, each value does, but no empty cell.'),
+        isNot: cells('Values that do not object.'),
+      }),
+    )
+    .max(50)
+    .optional()
+    .describe("Further columns in which an objection revokes the row's usages, whatever its state."),
   time: consentTime,
   exportedAt: z
     .string()

@@ -78,6 +78,31 @@ test('C4: the proposal for an export of consents is an entry of spec.sources', a
   expect((await by(entry.replace(/.*ignored.*/, ''))).err).toContain('column Email Marketing Consent, row 4');
 });
 
+test('C4: the check finds an objection in the last row, and lists the columns that it does not use', async () => {
+  const rows = Array.from({ length: 2000 }, (_, i) => `${i},yes,${i === 1999 ? 'x' : ''},Rome,2025-05-06T10:00:00Z`);
+  const path = await put('late.csv', ['MRN,Research consent,Withdrawn,City,Updated at', ...rows].join('\n'));
+  const { out } = await symphony(['table', 'check', path, '--consents']);
+  expect(out).toMatch(/analytics: 1 revoked\n +analytics: 1999 granted.*not used:\n +City\n/s);
+
+  const entry = /sources:\n(.*?)\n\n/s.exec(out)![1]!;
+  const without = await check(path, ['--source', await put('source.yaml', entry.replace(/.*objections.*/, ''))]);
+  expect(without.out).toMatch(/Does Withdrawn hold objections\?.*not used:\n +Withdrawn, City\n/s);
+});
+
+test('C4: a switch of unknown meaning holds back the grants, until the owner has answered', async () => {
+  const rows = ['1,yes,0', '2,yes,1', '3,no,0'].map((row) => `${row},2025-05-06T10:00:00Z`);
+  const path = await put('frozen.csv', ['MRN,Consent,Frozen,Updated at', ...rows].join('\n'));
+  const { code, out } = await symphony(['table', 'check', path, '--consents']);
+  expect([code, out]).toEqual([1, expect.stringMatching(/the column Frozen is not known.*In all:\n.*1 revoked\n\n/s)]);
+
+  const answer = `${/Then write (.*)\./.exec(out)![1]}\n    objections: [{ column: Frozen, is: ['1'] }]`;
+  const entry = /sources:\n(.*?)\n\n/s.exec(out)![1]!.replace('granted: []', answer.replace('\n', '\n  '));
+  expect(await check(path, ['--source', await put('source.yaml', entry)])).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/1 granted\n +marketing: 2 revoked/),
+  });
+});
+
 test.each([
   ['MRN', []],
   ['Fall', ['--subject', 'Fall']],

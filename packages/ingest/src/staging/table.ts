@@ -291,13 +291,13 @@ export const withTable = async <T>(
   }
 };
 
-const textOf = ({ sql, type, problem }: TableColumn): string => {
+export const cellTextSql = ({ sql, type, problem }: TableColumn): string => {
   if (problem) return 'NULL';
   return type === INSTANT_TYPE ? `timezone('UTC', ${sql}) || 'Z'` : `${sql}::VARCHAR`;
 };
 /** Returns the first rows as texts, from which a mapping is proposed. Throws ImportError. */
 export const firstRows = async (sql: Pick<Sql, 'rows'>, table: FileTable, count = SAMPLE_ROWS): Promise<FirstRows> => {
-  const select = `SELECT [${table.columns.map(textOf).join(', ')}] AS cells FROM ${table.source} LIMIT ${count}`;
+  const select = `SELECT [${table.columns.map(cellTextSql).join(', ')}] AS cells FROM ${table.source} LIMIT ${count}`;
   const rows = await withFormatErrors(table, () => sql.rows(select));
   return { columns: table.columns, rows: rows.map((row) => row['cells'] as FirstRows['rows'][number]) };
 };

@@ -17,7 +17,7 @@ const NOW = Date.parse('2026-06-01T12:00:00Z');
 const quiet = (): void => undefined;
 const sampleOf = (lines: readonly string[]) => {
   const [names, ...rows] = lines.map((line) => line.split(';'));
-  return { columns: names!.map((name) => ({ name, type: 'VARCHAR' })), rows };
+  return names!.map((name, i) => ({ name, values: rows.map((row) => row[i] ?? '') }));
 };
 const load = async (lines: readonly string[], mapping?: ConsentMapping, now = NOW) =>
   importConsents(store, { path: await put('c.csv', lines.join('\n')), format: 'csv' }, now, quiet, { mapping });
@@ -37,7 +37,7 @@ test.each<[string, string[], string[]]>([
     'Klaviyo',
     [
       'Email;Phone Number;SMS Marketing Consent;Profile Created On;Email Marketing Consent;Email Marketing Consent Timestamp',
-      'ann@example.org;;UNSUBSCRIBED;2025-01-01 10:00:00;SUBSCRIBED;2026-01-05 10:00:00+02:00',
+      'ann@example.org;;NEVER_SUBSCRIBED;2025-01-01 10:00:00;SUBSCRIBED;2026-01-05 10:00:00+02:00',
       'bob@example.org;;SUBSCRIBED;2025-01-01 10:00:00;UNSUBSCRIBED;2026-02-05T10:00:00Z',
       'cem@example.org;;;2025-01-01 10:00:00;NEVER_SUBSCRIBED;',
       'dan@example.org;;;2025-01-01 10:00:00;UNSUBSCRIBED;',
@@ -260,6 +260,18 @@ if (LONG_RUN)
     await load(lines, given());
     expect(await load([...lines, 'cem;no;'], given(), NOW + 86_400_000)).toMatchObject({ rows: 1n, duplicates: 2n });
   });
+
+test('C4: an objection outdoes a grant from elsewhere that is later than its row', async () => {
+  await forget();
+  const mapping = given({ objections: [{ column: 'stop', isNot: ['0'] }] });
+  const head = 'who;said;when;stop';
+  await load(['who;said;when', 'ann;yes;2026-04-01T10:00:00Z'], given());
+  await load([head, 'ann;yes;2026-01-05T10:00:00Z;1'], mapping);
+  expect(await decisions()).toEqual(['ann marketing no 06-01 12:00']);
+  await load([head, 'ann;yes;2026-06-02T10:00:00Z;0'], mapping, NOW + 86_400_000);
+  expect(await decisions()).toEqual(['ann marketing yes 06-02 10:00']);
+  await expect(load(['who;said;when', 'bob;yes;2026-04-01T10:00:00Z'], mapping)).rejects.toThrow('stop');
+});
 
 test.each(['', 'NULL'])('C4: an empty state revokes if the mapping lists "%s" as revoked', async (empty) => {
   await forget();

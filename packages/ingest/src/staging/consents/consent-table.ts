@@ -15,6 +15,7 @@ import {
   consentNotes,
   EARLIEST_TIME,
   EMPTY_CELLS,
+  foldCell,
   NO_END,
   STATE_EXPECTED,
   statesOf,
@@ -100,6 +101,8 @@ const hasOwnTimeSql = (cells: Cells, columns: readonly string[]): string => {
  * if the row states nothing or its word is ignored.
  */
 const statedSql = (mapping: ConsentMapping, cells: Cells, column: string | undefined): string => {
+  if (mapping.grantedAt)
+    return `if(${firstTimeSql(mapping, cells, mapping.grantedAt, NO_END)} IS NULL, NULL, 'granted')`;
   if (column === undefined) return `nullif('${mapping.defaultState ?? ''}', '')`;
   const { granted, revoked, ignored } = statesOf(mapping);
   const word = `coalesce(lower(${cells.get(column)?.name}), '')`;
@@ -107,6 +110,16 @@ const statedSql = (mapping: ConsentMapping, cells: Cells, column: string | undef
     WHEN ${among(word, granted)} THEN 'granted'
     WHEN ${among(word, revoked)} THEN 'revoked'
     WHEN ${word} <> '' AND NOT ${among(word, ignored)} THEN 'unknown' END`;
+};
+
+/** Holds if one of a row's further columns has an objection. */
+const objectsSql = ({ objections = [] }: ConsentMapping, cells: Cells): string => {
+  const conditions = objections.map(({ column, is, isNot = [] }) => {
+    const word = `lower(${cells.get(column)!.name})`;
+    const isListed = is ? among(word, is.map(foldCell)) : `${word} IS NOT NULL`;
+    return `coalesce(${isListed} AND NOT ${among(word, isNot.map(foldCell))}, false)`;
+  });
+  return `(${['false', ...conditions].join(' OR ')})`;
 };
 
 /**
@@ -123,13 +136,18 @@ const statedSql = (mapping: ConsentMapping, cells: Cells, column: string | undef
  *   granted  May           March     revoked  May     an end before the start counts from the start
  *   revoked                          revoked  June    without a time or `exportedAt`: from now
  *            March                                    no decision
+ *
+ * An objection that overrides the row's state has no time, because the row's may be that of the
+ * earlier grant. That time is kept in `odd_time`, so an objection to a later grant is no repeat.
  */
 const decisionsSql = ({ mapping, now, offsets }: ConsentReading, reading: UsageReading, cells: Cells): string => {
   const { usage, purposes } = reading;
   const isOfUsage = purposes ? among(`lower(${cells.get(mapping.purpose)!.name})`, purposes) : 'true';
   const texts = `SELECT number, subject,
-      ${statedSql(mapping, cells, reading.state)} AS stated,
-      ${firstTimeSql(mapping, cells, reading.time)} AS start_text,
+      ${statedSql(mapping, cells, reading.state)} AS own_state,
+      if(${objectsSql(mapping, cells)}, 'revoked', own_state) AS stated,
+      ${firstTimeSql(mapping, cells, reading.time, mapping.grantedAt && NO_END)} AS row_time,
+      if(stated <> own_state, NULL, row_time) AS start_text,
       if(stated = 'granted', ${firstTimeSql(mapping, cells, mapping.validFrom)}, NULL) AS from_text,
       ${firstTimeSql(mapping, cells, mapping.revokedAt, NO_END)} AS end_text,
       ${hasOwnTimeSql(cells, [...(reading.time ?? []), ...(mapping.validFrom ?? [])])} AS has_own_time
@@ -161,7 +179,7 @@ const decisionsSql = ({ mapping, now, offsets }: ConsentReading, reading: UsageR
     ELSE coalesce(start_text, from_text, ${untimed}) END`;
   return `SELECT number, subject, '${usage}' AS usage,
       if(has_ended, 'revoked', stated) AS state,
-      ${time} AS time, stated, NULL::VARCHAR AS odd_time, has_own_time,
+      ${time} AS time, stated, if(start_text IS NULL, row_time, NULL) AS odd_time, has_own_time,
       ${exportedAt === undefined} AND NOT has_ended AND stated = 'revoked' AND start_text IS NULL AS is_undated,
       NOT has_ended AND coalesce(from_ms > ${now}, false) AS is_early,
       end_text IS NOT NULL AND NOT has_ended AS ends_later

@@ -133,7 +133,9 @@ const legibleTime = (text = ''): string => {
 const rowReader = (mapping: ConsentMapping): ((row: LooseRow) => LegibleDecision[] | undefined) => {
   const { granted, revoked, ignored } = statesOf(mapping);
   const readings = usageReadings(mapping);
-  const required = [mapping.subject, mapping.purpose, ...readings.map(({ state }) => state)].flatMap((column) =>
+  const { objections = [] } = mapping;
+  const columns = [...readings.map(({ state }) => state), ...objections.map(({ column }) => column)];
+  const required = [mapping.subject, mapping.purpose, ...columns].flatMap((column) =>
     column === undefined ? [] : foldColumnName(column),
   );
   const stateOf = (word: string): LegibleDecision['state'] | undefined => {
@@ -144,15 +146,21 @@ const rowReader = (mapping: ConsentMapping): ((row: LooseRow) => LegibleDecision
   return ({ cells, isDamaged, isDouble }) => {
     if (isDouble || !required.every((column) => cells.has(column))) return undefined;
     const cell = (column = ''): string => normalizeName(cells.get(foldColumnName(column)) ?? '');
-    const firstFilled = (columns: readonly string[] = []): string | undefined =>
-      columns.map(cell).find((text) => !EMPTY_CELLS.includes(text));
+    const firstFilled = (names: readonly string[] = []): string | undefined =>
+      names.map(cell).find((text) => !EMPTY_CELLS.includes(text));
     const subject = cell(mapping.subject);
     const end = firstFilled(mapping.revokedAt);
+    const objects = objections.some(({ column, is, isNot = [] }) => {
+      const word = foldCell(firstFilled([column]) ?? '');
+      return word !== '' && (is?.map(foldCell).includes(word) ?? true) && !isNot.map(foldCell).includes(word);
+    });
+    const defaultState = firstFilled(mapping.grantedAt) === undefined ? mapping.defaultState : 'granted';
     const decisions: LegibleDecision[] = [];
     for (const { usage, purposes, state: column, time } of readings) {
       if (purposes && !purposes.includes(foldCell(cell(mapping.purpose)))) continue;
-      const state = column === undefined ? mapping.defaultState : stateOf(foldCell(firstFilled([column]) ?? ''));
-      if (isDamaged && (state ?? 'unknown') === 'unknown') return undefined;
+      const ownState = column === undefined ? defaultState : stateOf(foldCell(firstFilled([column]) ?? ''));
+      const state = objects ? 'revoked' : ownState;
+      if (isDamaged && (ownState ?? 'unknown') === 'unknown') return undefined;
       if (state) decisions.push({ subject, usage, state, time: legibleTime(firstFilled(time)) });
       if (end !== undefined) decisions.push({ subject, usage, state: 'ends', time: legibleTime(end) });
     }

@@ -9,6 +9,7 @@ import type { Progress } from '../../progress.ts';
 import type { ProposalTarget } from '../../propose.ts';
 import type { Sql } from '../database/sql.ts';
 import { assertMatchLimits, assertUniqueKey } from '../links/link-sql.ts';
+import { columnValues } from '../consents/column-values.ts';
 import { consentStaging } from '../consents/consent-staging.ts';
 import { deletedSql } from '../cells/inputs.ts';
 import { columnOf, namesPeople, wholeKeySql } from '../rows/staged-rows.ts';
@@ -127,5 +128,6 @@ export const dryRunConsents = (run: DryRun, { mapping, timeZone, subject }: Give
       return consentTrialOf(sql, staged, rows);
     });
   };
-  return checkConsentFile({ ...sampledFile(run), mapping, timeZone, subject, attempt }, run.say);
+  const values = (csv: ConsentMapping['csv']) => withOpenTable(run, { csv }, columnValues);
+  return checkConsentFile({ ...sampledFile(run), mapping, timeZone, subject, values, attempt }, run.say);
 };
