@@ -70,6 +70,26 @@ describe('a bucket', () => {
     expect(await copy().head()).toMatchObject({ sequence: 1n });
   });
 
+  test('B8: a store that ignores If-None-Match gets no entry of the journal', async () => {
+    const ignoring: Parameters<BadDay['on']>[1] = async (request, response, forward) => {
+      delete request.headers['if-none-match'];
+      const { status, headers, body } = await forward();
+      response.writeHead(status, headers).end(body);
+    };
+    await moto.bucket('careless');
+    const copy = new BucketCopy(bucket('careless'), new EntrySeal('ab'.repeat(32), 'a/main'));
+    const append = () => copy.append(EMPTY_JOURNAL_HEAD, [entryAfter(EMPTY_JOURNAL_HEAD, 'lost', {})]);
+    day.on(writing, ignoring);
+    for (const call of [() => copy.head(), append])
+      await expect(call()).rejects.toMatchObject({
+        code: 'JournalUnavailable',
+        message: expect.stringContaining('ignores If-None-Match') as unknown,
+      });
+    day.over();
+    await append();
+    expect(await copy.head()).toMatchObject({ sequence: 1n });
+  });
+
   if (LONG_RUN)
     test.each([
       ['an error in an answer of 200', s3Error(200, 'InternalError')],

@@ -1,7 +1,7 @@
 /**
  * A journal's copy in a bucket (rule B8). Each append is one object, named by its first sequence
  * and created only if absent. Two Vaults therefore cannot both write the same sequence: the second
- * is rejected and catches up.
+ * is rejected and catches up. Some stores ignore that condition, so the copy tests it first.
  */
 import { concat, utf8 } from '@scs/protocol/core';
 import { CloudError, type Bucket } from '@scs/runtime/cloud';
@@ -26,6 +26,7 @@ import {
 const FOLDER = 'journal/';
 /** Each object of entries has a leading zero, so this prefix lists none of the attachments. */
 const ENTRIES = `${FOLDER}0`;
+const PROBE = `${FOLDER}probe`;
 const MAX_OBJECT_BYTES = 1024 ** 3;
 const MAX_KEY_BYTES = 64 * 1024;
 
@@ -40,6 +41,7 @@ export class BucketCopy implements JournalCopy, SpareKeyFile {
   readonly #bucket: Bucket;
   readonly #seal: EntrySeal;
   #tail: BucketTail | undefined;
+  #isProbed = false;
   constructor(bucket: Bucket, seal: EntrySeal) {
     this.#bucket = bucket;
     this.#seal = seal;
@@ -48,6 +50,7 @@ export class BucketCopy implements JournalCopy, SpareKeyFile {
 
   async head(): Promise<JournalHead> {
     return this.#withJournalErrors(async () => {
+      if (!this.#isProbed) await this.#probe();
       const known = this.#tail;
       // The listing includes the last known object, to detect a copy that was deleted or replaced.
       const listed = await this.#listFirstSequences(known && known.first - 1n);
@@ -74,7 +77,7 @@ export class BucketCopy implements JournalCopy, SpareKeyFile {
     await this.#withJournalErrors(async () => {
       const body = Uint8Array.from(concat(...entries.map((entry) => encodeJournalRecord(entry, this.#seal))));
       await this.#bucket.putNew(FOLDER + segmentName(first), body).catch((error: unknown) => {
-        throw error instanceof CloudError && error.code === 'CloudConflict' ? movedError(copyHead, after) : error;
+        throw isConflict(error) ? movedError(copyHead, after) : error;
       });
     });
     this.#tail = { head: { sequence: last.sequence, head: last.head }, first };
@@ -103,6 +106,21 @@ export class BucketCopy implements JournalCopy, SpareKeyFile {
 
   writeSpareKeys(text: string): Promise<void> {
     return this.#withJournalErrors(() => this.#bucket.put(FOLDER + SPARE_KEYS, [utf8(text)]));
+  }
+
+  /** Creates one object twice. A store that allows this could acknowledge two entries, and keep one. */
+  async #probe(): Promise<void> {
+    const isRefused = (): Promise<boolean> =>
+      this.#bucket.putNew(PROBE, utf8('probe')).then(
+        () => false,
+        (error: unknown) => isConflict(error) || Promise.reject(error),
+      );
+    this.#isProbed = (await isRefused()) || (await isRefused());
+    if (!this.#isProbed)
+      throw new JournalError(
+        'JournalUnavailable',
+        'spec.journal: this store ignores If-None-Match, so it could lose a revocation. Name another store, or a volume',
+      );
   }
 
   /** Lists the first sequences of the objects, optionally only those after `after`. */
@@ -136,6 +154,8 @@ export class BucketCopy implements JournalCopy, SpareKeyFile {
     }
   }
 }
+
+const isConflict = (error: unknown): boolean => error instanceof CloudError && error.code === 'CloudConflict';
 
 const movedError = (copyHead: JournalHead, vaultHead: JournalHead): JournalError =>
   new JournalError(

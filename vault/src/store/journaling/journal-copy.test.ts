@@ -202,7 +202,7 @@ if (LONG_RUN)
         access,
       );
       const names: string[] = [];
-      for await (const { name } of bucket.list('journal/')) names.push(name);
+      for await (const { name } of bucket.list('journal/0')) names.push(name);
       const bytes = await bucket.get(names.at(-1)!, 10_000);
       for (const word of [TASK, SUBJECT, 'marketing']) expect(Buffer.from(bytes).includes(word)).toBe(false);
       await bucket.put(names.at(-1)!, [bytes.with(100, bytes[100]! ^ 1)]);
