@@ -666,7 +666,7 @@ spec:
                         - rule: size(self) <= 253 && self.matches('^[a-z0-9]+((-+|[.])[a-z0-9]+)*$')
                           message: "this is no name of a PersistentVolumeClaim: lowercase letters, digits, - and ."
                     s3:
-                      description: Bucket of the copy; it must honour If-None-Match.
+                      description: Bucket of the copy. The Vault refuses a store that ignores If-None-Match.
                       type: object
                       properties:
                         bucket:
@@ -752,9 +752,12 @@ spec:
                       message: set at most one of volumeClaim, s3 and azure
                 backup:
                   description: "Encrypted backups of the whole Vault; without a claim or bucket the agent makes a claim for them. Absent:
-                    none are made."
+                    the same as {}."
                   type: object
                   properties:
+                    enabled:
+                      description: With false, no backups are made, and a lost volume loses all records.
+                      type: boolean
                     volumeClaim:
                       description: PersistentVolumeClaim of the backups.
                       type: string
@@ -857,6 +860,8 @@ spec:
                   x-kubernetes-validations:
                     - rule: "[has(self.volumeClaim), has(self.s3), has(self.azure)].filter(isSet, isSet).size() <= 1"
                       message: set at most one of volumeClaim, s3 and azure
+                    - rule: "!has(self.restore) || !has(self.enabled) || self.enabled"
+                      message: restore needs enabled backups
                 segments:
                   description: Copies of the snapshots' sealed segments, which slices then read in place of the Vault's volume.
                   type: object

@@ -1285,8 +1285,8 @@ topics:
           alone. If that volume is put back, revocations since the Vault's last task are undone unnoticed, and no backup
           can be restored.
         fix: |-
-          Set the chart's `vaults.journalClaims` to true, or name a place in `spec.journal`. The Vault copies its whole
-          journal there at its next start.
+          Let the agent replace the Vault's pod, which is of an earlier release. The condition `ManifestApplied` says what
+          holds that up. The Vault copies its whole journal at its next start.
       PartnerHosts:
         cause: |-
           The condition `JoinsPrivate` is False, because a partner may host the joiner. With physical access to that
@@ -1339,11 +1339,6 @@ topics:
           - The read of all rows was refused, with a code of [SourceFailed](#sourcefailed). Fix the rows or the mapping,
             and run `vault sources --compare`. For a source that can't be read whole, set
             `schedule.compareAfterHours: 0`.
-      ClaimRefused:
-        cause: |-
-          Kubernetes refuses the claim `journal-vault-NAME-0`, by a quota for example. The Vault runs without a copy of
-          its journal ([LocalOnly](#localonly)).
-        fix: Raise the quota; the agent tries again.
       AgentStopped:
         cause: |-
           The agent has stopped, so nobody knows how the Vault is, and no slice starts. The state is `Unknown` until an
@@ -1527,7 +1522,9 @@ topics:
         cause: |-
           A serving Vault can't reach the copy of its journal (`spec.journal`). Meanwhile nothing takes effect: no
           reservation, no revocation, no release. A caller gets an error, and must ask again.
-        fix: Look at the volume, or at the bucket, its credentials and egress. The Vault goes on by itself.
+        fix: |-
+          Look at the volume, or at the bucket, its credentials and egress. The Vault goes on by itself. If the store
+          ignores `If-None-Match`, [move the copy](operate/vault-operations.md#leaving-a-bucket).
       StoreFailed:
         cause: The Vault's file takes no writes.
         fix: Look at its volume and its log. If the file must be opened again, the pod restarts by itself.
@@ -1661,9 +1658,8 @@ topics:
         cause: The condition `Restorable` is True. The message says when the last backup was made.
         fix: Nothing.
       BackupNotConfigured:
-        cause: No backups are made, so all records must be imported again if the volume is lost.
-        fix: |-
-          Add `backup: {}` to the spec.
+        cause: The owner has turned backups off, so all records must be imported again if the volume is lost.
+        fix: Remove `spec.backup.enabled`.
       BackupsUnknown:
         cause: The Vault has not listed its backups. It is starting, or can't reach their store.
         fix: If it lasts, check `spec.backup` and the network.

@@ -131,8 +131,6 @@ agent:
     limits: { memory: 512Mi }
 
 vaults:
-  # Make a second claim for the journal's copy of each Vault without `spec.journal`. Turn it off only where no volume can be had for it: a volume that is put back may then undo revocations unnoticed, and backups can't be restored.
-  journalClaims: true
   # The part of its `spec.resources.memoryMiB` that each Vault requests of its node. A Vault that uses more than it requests is evicted early, so lower this only for small data.
   # @schema {type: integer, minimum: 1, maximum: 100}
   memoryRequestPercent: 75

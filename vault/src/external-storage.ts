@@ -1,5 +1,5 @@
 /** Builds the ports for the external storage and key sources that the manifest names. */
-import { bucketPlaceOf, type BucketPlace } from '@scs/protocol/resources';
+import { backupsOf, bucketPlaceOf, type BucketPlace } from '@scs/protocol/resources';
 import type { Logger } from '@scs/runtime';
 import { mountedCredentials, type Bucket, type CloudAccess, S3Bucket } from '@scs/runtime/cloud';
 import { AzureBucket } from './azure/bucket.ts';
@@ -75,15 +75,16 @@ export const formerJournalCopyOf = (config: Config): ((keys: JournalKey) => Fold
  */
 export const NO_JOURNAL_KEY: JournalKey = { journalKey: '' };
 
-/** Returns undefined if backups are not configured. Throws ConfigError. */
+/** Returns undefined if the owner has opted out, or if no agent has mounted the default claim. Throws ConfigError. */
 export const backupStorageOf = (config: Config): BackupStorage | undefined => {
   const { environment: env, manifest } = config;
-  const { backup } = manifest;
-  if (!backup) return undefined;
-  const place = bucketPlaceOf(backup);
+  const backups = backupsOf(manifest);
+  if (!backups) return undefined;
+  const place = bucketPlaceOf(backups);
   if (place) return new BucketBackupStorage(bucketOf(config, place), `${env.SCS_VAULT}/backup/`);
-  if (env.SCS_BACKUP === undefined) throw new ConfigError('SCS_BACKUP: spec.backup needs the folder of its volume');
-  return new FolderBackupStorage(`${env.SCS_BACKUP}/${env.SCS_VAULT}`);
+  if (env.SCS_BACKUP !== undefined) return new FolderBackupStorage(`${env.SCS_BACKUP}/${env.SCS_VAULT}`);
+  if (manifest.backup) throw new ConfigError('SCS_BACKUP: spec.backup needs the folder of its volume');
+  return undefined;
 };
 
 /** Returns undefined if slices read only from the Vault. Throws ConfigError. */

@@ -3,10 +3,10 @@
  * when their source changes, and makes backups when they are due. A loop of its own compacts the
  * segments.
  */
-import type { VaultSpec } from '@scs/protocol/resources';
+import { backupsOf, type VaultSpec } from '@scs/protocol/resources';
 import { errorCode, type Logger } from '@scs/runtime';
 import { listBackups, isBackupUsable, makeBackup, pruneBackups, timeOfBackup } from './backup/backup.ts';
-import { BackupError, type BackupStorage } from './backup/storage.ts';
+import { BackupError, BACKUPS_OFF, type BackupStorage } from './backup/storage.ts';
 import { timeOfNewestTable } from './import/report.ts';
 import { JournalError, type SpareKeyFile } from './journal/copy.ts';
 import { keepSpareKeys } from './keys/spare-keys.ts';
@@ -151,15 +151,12 @@ export class Maintenance {
   /** Makes a backup and returns its ID. Throws BackupError, KeyError and StoreError. */
   async backup(onBegun?: () => void): Promise<string> {
     const { store, keeper, place: storage, manifest, now, log, onDone } = this.#options;
-    if (!storage || !manifest.backup)
-      throw new BackupError(
-        'BackupNotConfigured',
-        'the manifest has no spec.backup: name a bucket or a volume claim there',
-      );
+    const settings = backupsOf(manifest);
+    if (!storage || !settings) throw new BackupError('BackupNotConfigured', BACKUPS_OFF);
     onBegun?.();
     const id = await this.#backingUp.run(() => makeBackup(store, keeper, storage, now()));
     this.#setLastBackup(id);
-    await pruneBackups(storage, manifest.backup.keep, id);
+    await pruneBackups(storage, settings.keep, id);
     this.#failures.delete('backup');
     log.info({ backup: id }, 'backed up');
     onDone?.('backup');
@@ -186,13 +183,14 @@ export class Maintenance {
 
   async #isDue(): Promise<boolean> {
     const { store, place: storage, manifest, now } = this.#options;
-    if (!storage || !manifest.backup) return false;
+    const settings = backupsOf(manifest);
+    if (!storage || !settings) return false;
     const last = await this.#newestUsable(storage).catch((error: unknown) => {
       this.#lastBackupTime = undefined;
       throw error;
     });
     this.#setLastBackup(last);
-    if (last === undefined || now() - timeOfBackup(last) >= manifest.backup.everyHours * HOUR_MS) return true;
+    if (last === undefined || now() - timeOfBackup(last) >= settings.everyHours * HOUR_MS) return true;
     // A new Vault's first backup has no records, and would otherwise be its only one for a day.
     const filledAt = await store.database.read(timeOfNewestTable);
     return filledAt > timeOfBackup(last) && now() - filledAt >= AFTER_FIRST_IMPORT_MS;

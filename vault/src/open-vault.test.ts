@@ -37,7 +37,7 @@ const configOf = async (spec: object = {}, variables: object = {}) => ({
   }),
   genesis: aGenesis({ catalogue: aCatalogue() }),
   genesisDigest: '0'.repeat(64),
-  manifest: manifestOf({ backup: {}, ...spec }),
+  manifest: manifestOf(spec),
   tls: { certificatePem: '', keyPem: '' },
   memoryLimitBytes: 512 * 1024 ** 2,
   threads: 1,

@@ -181,7 +181,6 @@ spec:
             {{- with (.Values.joins).buckets }}
             - { name: SCS_JOIN_BUCKETS, value: {{ join "," . | quote }} }
             {{- end }}
-            - { name: SCS_JOURNAL_CLAIMS, value: {{ ne (toString (.Values.vaults).journalClaims) "false" | quote }} }
             - { name: SCS_VAULT_REQUEST_PERCENT, value: {{ (.Values.vaults).memoryRequestPercent | default 75 | quote }} }
             {{- if or .Values.slices.anyNode (splitList "\n" .Values.genesis | first | fromJson | dig "profile" "" | eq "pilot") }}
             - { name: SCS_ANY_NODE, value: "true" }

@@ -17,6 +17,7 @@ import { lastComparison } from '../money/code-comparison.ts';
 import { loadBalancerFindings } from './load-balancers.ts';
 import { journalDiskFindings } from './journal-disk.ts';
 import { NOT_COMPLETED, olderRunFindings } from './older-runs.ts';
+import { storageFindings, StorageSpec } from './vault-storage.ts';
 import { timeOf, workloadFindings, type Installed, type Workloads } from './workloads.ts';
 
 /** The namespace under examination, with the clients that read it. */
@@ -110,11 +111,13 @@ const vaultFindings = async (
     config
       .makeApiClient(CustomObjectsApi)
       .listNamespacedCustomObject({ group: GROUP, version: VERSION, plural: 'vaults', namespace });
-  const { items } = z.object({ items: z.array(ShownVault) }).parse(await callApi(`the Vaults of ${namespace}`, list));
+  const vaults = z.array(ShownVault.extend({ spec: StorageSpec.optional() }));
+  const { items } = z.object({ items: vaults }).parse(await callApi(`the Vaults of ${namespace}`, list));
   const readVolume = (name: string) => callApi(`PersistentVolume ${name}`, () => core.readPersistentVolume({ name }));
   const findings = items.map(async (vault) => [
     vaultStanding(vault, invocation.now().getTime()),
     backupStanding(`${namespace}/${vault.metadata.name} backup`, vault.status),
+    ...storageFindings(vault, workloads),
     ...(await journalDiskFindings(vault.metadata, workloads, readVolume)),
   ]);
   return (await Promise.all(findings)).flat();

@@ -69,7 +69,6 @@ const Environment = z.object({
   SCS_SUBJECT_RIGHTS: z.stringbool().default(false),
   SCS_ANY_NODE: z.stringbool().default(false),
   SCS_VAULT_REQUEST_PERCENT: z.coerce.number().int().min(1).max(100).default(75),
-  SCS_JOURNAL_CLAIMS: z.stringbool().default(true),
   SCS_RIGHTS_SERVICE: z.enum(['ClusterIP', 'NodePort', 'LoadBalancer']).default('ClusterIP'),
   SCS_SPONSOR: z.string().optional(),
   SCS_OPENSHIFT: z.literal('true').optional(),
@@ -139,8 +138,6 @@ export interface AgentConfig {
   readonly joinBuckets?: string;
   /** Whether Vaults may serve their subjects over HTTPS if their manifest asks for it (C4). */
   readonly subjectRights: boolean;
-  /** Whether the agent creates a claim for the journal's copy if the manifest names none (B8). */
-  readonly journalClaims: boolean;
   /** Whether simulated enclaves may run on nodes that are not labelled as confidential. */
   readonly anyNode: boolean;
   /** The part of its memory limit that a Vault requests. */
@@ -193,7 +190,6 @@ export const readConfig = (environment: Readonly<Record<string, string | undefin
     freshProcesses: env.SCS_FRESH_PROCESSES,
     ...(env.SCS_JOIN_BUCKETS && { joinBuckets: env.SCS_JOIN_BUCKETS }),
     subjectRights: env.SCS_SUBJECT_RIGHTS,
-    journalClaims: env.SCS_JOURNAL_CLAIMS,
     anyNode: env.SCS_ANY_NODE,
     vaultRequestPercent: env.SCS_VAULT_REQUEST_PERCENT,
     rightsServiceType: env.SCS_RIGHTS_SERVICE,

@@ -61,6 +61,7 @@ export {
 export { kindOfSource, type SourceKind } from './source-kinds.ts';
 export {
   AzureLocation,
+  backupsOf,
   bucketPlaceOf,
   ConsentMapping,
   Mapping,

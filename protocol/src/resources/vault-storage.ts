@@ -114,7 +114,7 @@ const ownClaim = (size: string) => ({
 });
 export const Journal = z.object({
   volumeClaim: volumeClaim('the copy, on storage that backups and failures of the first do not share'),
-  s3: S3Location.optional().describe('Bucket of the copy; it must honour If-None-Match.'),
+  s3: S3Location.optional().describe('Bucket of the copy. The Vault refuses a store that ignores If-None-Match.'),
   azure,
   ...ownClaim('that of spec.storage'),
   rebuildAt: z
@@ -130,6 +130,7 @@ export const Journal = z.object({
     .describe('Declares the copy lost for good: budgets count as spent and consents as revoked (rule B8).'),
 });
 export const Backup = z.object({
+  enabled: z.boolean().optional().describe('With false, no backups are made, and a lost volume loses all records.'),
   volumeClaim: volumeClaim('the backups'),
   s3: S3Location.optional().describe('Bucket of the backups.'),
   azure,
@@ -143,6 +144,10 @@ export const Backup = z.object({
     .optional()
     .describe('Backup that a Vault with an empty volume begins with: "latest" or its id.'),
 });
+export type Backup = z.infer<typeof Backup>;
+/** Returns the settings of a Vault's backups, or undefined if its owner has opted out. */
+export const backupsOf = ({ backup }: { readonly backup?: Backup | undefined }): Backup | undefined =>
+  backup?.enabled === false ? undefined : Backup.parse(backup ?? {});
 
 const CsvOptions = z.object({
   delimiter: z

@@ -176,7 +176,7 @@ export const VaultSpec = z.object({
     'Encrypted copy of the journal outside the volume, written before each step takes effect; without a claim or bucket the agent makes a claim for it.',
   ),
   backup: Backup.optional().describe(
-    'Encrypted backups of the whole Vault; without a claim or bucket the agent makes a claim for them. Absent: none are made.',
+    'Encrypted backups of the whole Vault; without a claim or bucket the agent makes a claim for them. Absent: the same as {}.',
   ),
   segments: Segments.optional().describe(
     "Copies of the snapshots' sealed segments, which slices then read in place of the Vault's volume.",

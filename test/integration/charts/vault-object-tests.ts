@@ -141,7 +141,8 @@ test("B8: the journal's copy has a claim by default, which stays mounted when th
     ['6Gi', undefined],
   ]);
   const naming = async (volumeClaim: string) =>
-    (await setUpOf('safe', { storage: { size: '1.5Gi' }, journal: { volumeClaim } })).claims;
+    (await setUpOf('safe', { storage: { size: '1.5Gi' }, journal: { volumeClaim }, backup: { enabled: false } }))
+      .claims;
   expect(await naming('far-away')).toEqual({ journal: 'far-away', 'former-journal': 'journal-vault-safe-0' });
   expect(await naming('journal-vault-safe-0')).toEqual({ journal: 'journal-vault-safe-0' });
 });

@@ -231,11 +231,7 @@ test('a file needs no table, takes its mapping as YAML, and brings one ground of
 });
 
 test.each([
-  [
-    'backup',
-    [],
-    'Vault shoppers: the manifest has no spec.backup: name a bucket or a volume claim there. (BackupNotConfigured)',
-  ],
+  ['backup', [], 'Vault shoppers: its backups are turned off: remove spec.backup.enabled. (BackupNotConfigured)'],
   ['import', ['--consents', '--table', DOMAIN], 'Give either --table TABLE or --consents.'],
   ['import', ['--consents', '-f', '/no/file'], "/no/file can't be read"],
   ['import', ['--consents', '-f', '.'], '. is a folder.'],

@@ -13,7 +13,7 @@ import type { KeyManager } from '../keys/key-file.ts';
 import { terminationMessageOf } from '../termination-message.ts';
 import { FIRST_FILE } from '../store/database/files.ts';
 import { listBackups, restoreBackup } from './backup.ts';
-import { BackupError, type BackupStorage } from './storage.ts';
+import { BackupError, BACKUPS_OFF, type BackupStorage } from './storage.ts';
 
 export interface RestoreContext {
   /** The Vault's volume. */
@@ -91,7 +91,7 @@ const stage = async (
   staging: string,
   which: string,
 ): Promise<string> => {
-  if (!place) throw new BackupError('BackupNotConfigured', `the manifest has no spec.backup; ${WITHOUT_BACKUP}`);
+  if (!place) throw new BackupError('BackupNotConfigured', `${BACKUPS_OFF}; ${WITHOUT_BACKUP}`);
   const ids = await listBackups(place);
   const id = which === 'latest' ? ids.at(-1) : ids.find((known) => known === which);
   if (id === undefined)

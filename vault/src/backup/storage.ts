@@ -23,6 +23,8 @@ export class BackupError extends CodedError<
   | 'VolumeEmpty'
 > {}
 
+export const BACKUPS_OFF = 'its backups are turned off: remove spec.backup.enabled';
+
 /** Every method throws BackupError. */
 export interface BackupStorage {
   put(name: string, chunks: AsyncIterable<Uint8Array>): Promise<void>;

@@ -269,9 +269,11 @@ test('what of the manifest has no effect is said while it is so, and does not hi
 
 const NOON = '2026-01-02T12:00:00Z';
 const backedUp: Vault = { ...vault, spec: { ...vault.spec, backup: { everyHours: 24, keep: 7 } } };
+const optedOut: Vault = { ...vault, spec: { ...vault.spec, backup: { enabled: false, everyHours: 24, keep: 7 } } };
 const wasBackedUp: Vault = { ...backedUp, status: { lastBackupTime: NOON } };
 test.each([
-  ['no spec.backup', { vault }, 'False BackupNotConfigured', undefined],
+  ['no spec.backup', { vault }, 'True BackedUp', NOON],
+  ['backups turned off', { vault: optedOut }, 'False BackupNotConfigured', undefined],
   ['no copy of the journal', { hasJournalClaim: false }, 'False LocalOnly', NOON],
   ['no backup yet', { health: { ...health, lastBackupTime: '' } }, 'False BackupMissing', undefined],
   [

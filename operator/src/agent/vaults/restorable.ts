@@ -1,7 +1,7 @@
 /**
  * Computes the condition `Restorable`: whether a Vault survives the loss of its volume (rule B8).
  */
-import type { Vault } from '@scs/protocol/resources';
+import { backupsOf, type Vault } from '@scs/protocol/resources';
 import type { NewCondition } from '../../kube/conditions.ts';
 
 export interface BackupFacts {
@@ -29,7 +29,7 @@ const BLOCKING: ReadonlySet<string> = new Set([
 
 /** Keeps the last known time while the Vault is down, because that is when people need it. */
 export const lastBackupTime = ({ vault, health }: Pick<BackupFacts, 'vault' | 'health'>): string | undefined => {
-  if (!vault.spec.backup) return undefined;
+  if (!backupsOf(vault.spec)) return undefined;
   const time = health?.lastBackupTime ?? vault.status?.lastBackupTime;
   return time || undefined;
 };
@@ -51,11 +51,8 @@ export const restorableCondition = (facts: BackupFacts): NewCondition => {
       ready.reason,
       `${lastBackupNote}A restore needs the journal's copy and the Vault's key; the condition Ready says what is wrong.`,
     );
-  if (!vault.spec.backup)
-    return notRestorable(
-      'BackupNotConfigured',
-      'No backups are made, so a lost volume loses all records. Add "backup: {}" to the spec, or name a bucket there.',
-    );
+  if (!backupsOf(vault.spec))
+    return notRestorable('BackupNotConfigured', 'spec.backup.enabled is false, so a lost volume loses all records.');
   if (health?.lastBackupTime === '')
     return notRestorable(
       'BackupMissing',

@@ -146,15 +146,42 @@ test.each([
   expect(await told(context, status)).toEqual(events),
 );
 
-test("B8: a quota that refuses the journal's default claim does not stop the Vault, and the status says what it lacks", async () => {
+const claimsIn = (cluster: MemoryCluster) =>
+  cluster.written('create').flatMap(({ kind, metadata }) => (kind === 'PersistentVolumeClaim' ? [metadata.name] : []));
+const withSpec = (more: object): Vault => ({ ...vault, spec: VaultSpec.parse({ ...vault.spec, ...more }) });
+
+test.each([
+  ['says nothing of backups', {}, ['journal-vault-shoppers-0', 'backup-vault-shoppers-0']],
+  ['opts out of backups', { backup: { enabled: false } }, ['journal-vault-shoppers-0']],
+])('B8: the claims of a Vault that %s', async (_, more, claims) => {
   const cluster = new MemoryCluster();
-  const error = new ApiError('Forbidden', 403, 'exceeded quota');
-  cluster.onRequest = refusing(error, ({ verb, kind }) => verb === 'create' && kind === 'PersistentVolumeClaim');
+  await reconcile(cluster, {}, withSpec(more));
+  expect(claimsIn(cluster)).toEqual(claims);
+});
+
+test.each([
+  ['journal', "ask the cluster's administrator", false],
+  ['backup', 'spec.backup.enabled: false', true],
+])('B8: no Vault starts while a quota refuses the claim of its %s', async (purpose, advice, mayOptOut) => {
+  const cluster = new MemoryCluster();
+  const claim = `${purpose}-vault-shoppers-0`;
+  const error = new ApiError('Forbidden', 403, `persistentvolumeclaims "${claim}" is forbidden: exceeded quota`);
+  cluster.onRequest = refusing(error, ({ verb, name }) => verb === 'create' && name === claim);
   await reconcile(cluster);
-  expect(appliedKinds(cluster)).toContain('StatefulSet');
-  expect(statusIn(cluster).conditions!.map(({ reason }) => reason)).toEqual(
-    expect.arrayContaining(['LocalOnly', 'ClaimRefused']),
-  );
+  expect(appliedKinds(cluster)).not.toContain('StatefulSet');
+  expect(JSON.stringify(statusIn(cluster))).toContain(advice);
+  await reconcile(cluster, {}, withSpec({ backup: { enabled: false } }));
+  expect(appliedKinds(cluster).includes('StatefulSet')).toBe(mayOptOut);
+});
+
+test("B8: the journal's claim of an earlier release is left out of Velero's backups", async () => {
+  const labels = { 'app.kubernetes.io/managed-by': 'scs-agent' };
+  const claim = anObject('PersistentVolumeClaim', 'journal-vault-shoppers-0', {}, { labels });
+  const cluster = new MemoryCluster([claim, aDataKey({ key: 'a2V5' })]);
+  await reconcile(cluster);
+  const labelOf = (name: string) =>
+    cluster.find('PersistentVolumeClaim', name)!.metadata.labels!['velero.io/exclude-from-backup'];
+  expect(['journal-vault-shoppers-0', 'backup-vault-shoppers-0'].map(labelOf)).toEqual(['true', undefined]);
 });
 
 test('what the API server refuses is said with its words', async () => {

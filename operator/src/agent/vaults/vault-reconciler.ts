@@ -122,7 +122,6 @@ const applyAndObserve = async (
   // Do not start a Vault that cannot be registered.
   if (isOurs && !pod && !refusalAhead) unapplied = await ensureObjects(context, vault, pod, signal);
 
-  const getsDefaultClaim = config.journalClaims && unapplied?.reason !== 'ClaimRefused';
   if (health) unapplied ??= unknownActors(actors) ?? ruleProblem;
   return {
     vault,
@@ -139,7 +138,7 @@ const applyAndObserve = async (
       ? await context.startChecks?.verdictOf(vault.metadata.name, vault.spec.measurements ?? [], signal)
       : undefined,
     undersized: isOurs ? await growClaims(cluster, vault, signal) : undefined,
-    hasJournalClaim: hasJournalClaim(vault, pod, getsDefaultClaim),
+    hasJournalClaim: hasJournalClaim(pod),
     subjectRights: config.subjectRights,
     simulated: context.simulated,
     hasCertificate: isOurs && (await hasCertificate(context, vault, signal)),
@@ -155,9 +154,9 @@ const declareSpec = (context: VaultContext, vault: Vault, signal: AbortSignal): 
   return context.healthOf(vaultAddress(config.namespace, vault.metadata.name), declared, signal);
 };
 
-/** Whether the pod mounts a journal claim or, if there is no pod, whether the next one will. */
-const hasJournalClaim = ({ spec }: Vault, pod: Pod | undefined, byDefault: boolean): boolean =>
-  pod ? pod.spec?.volumes?.some(({ name }) => name === 'journal') === true : byDefault || spec.journal !== undefined;
+/** Whether the pod mounts a journal claim. Only a pod of an earlier release can lack both that and a bucket. */
+const hasJournalClaim = (pod: Pod | undefined): boolean =>
+  !pod || pod.spec?.volumes?.some(({ name }) => name === 'journal') === true;
 
 export interface RegistrationFailure {
   readonly code: string;

@@ -125,7 +125,6 @@ export type ErrorCode =
   | 'Checking'
   | 'CheckingProof'
   | 'ChoiceFitsNoVault'
-  | 'ClaimRefused'
   | 'ClassNotOffered'
   | 'ClassNotSupported'
   | 'ClientRefused'

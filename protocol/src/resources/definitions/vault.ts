@@ -209,7 +209,10 @@ export const Vault: Definition = {
       { rule: `self.contains('"keys"')`, message: 'jwks is a JSON Web Key Set: {"keys": [...]}' },
     ],
     'spec.journal': [oneStorageLocation],
-    'spec.backup': [oneStorageLocation],
+    'spec.backup': [
+      oneStorageLocation,
+      { rule: '!has(self.restore) || !has(self.enabled) || self.enabled', message: 'restore needs enabled backups' },
+    ],
     'spec.journal.size': [positiveSize],
     'spec.backup.size': [positiveSize],
     'spec.journal.storageClassName': [objectName('StorageClass')],

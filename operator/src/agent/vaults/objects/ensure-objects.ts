@@ -60,7 +60,7 @@ export const ensureObjects = async (
     await cluster.apply(vaultService(vault), { signal });
     await ensureRightsService(context, vault, signal);
     await cluster.apply(vaultNetworkPolicy(vault, config), { signal });
-    const { own, refused: claimProblem } = await ensureClaims(cluster, vault, config.journalClaims, signal);
+    const own = await ensureClaims(cluster, vault, signal);
 
     const template = await installedTemplate(cluster, vault, signal);
     const wanted = vaultStatefulSet(vault, { ...config, trustDigest }, own, template);
@@ -74,21 +74,26 @@ export const ensureObjects = async (
 
     const podProblem = guard && (await diagnoseStatefulPod(cluster, guard, { wanted, stored }, signal));
     const cloudSecretProblem = await missingSecret(cluster, vault, pod, signal);
-    return cloudSecretProblem ?? podProblem ?? claimProblem ?? passwordProblem ?? readersProblem;
+    return cloudSecretProblem ?? podProblem ?? passwordProblem ?? readersProblem;
   } catch (thrown) {
     if (!isApiError(thrown, ...REFUSALS)) throw thrown;
     return explainRefusal(thrown);
   }
 };
 
-const explainRefusal = ({ code, message }: ApiError): Diagnosis => {
-  const advice = ['Forbidden', 'Internal'].includes(code)
+const refusalAdvice = ({ code, message }: ApiError): string => {
+  if (message.includes('"backup-vault-'))
+    return 'Make room for that claim, set size, keep or a bucket in spec.backup, or opt out with spec.backup.enabled: false';
+  return ['Forbidden', 'Internal'].includes(code)
     ? "Meet that rule with the chart's values, or ask the cluster's administrator"
     : "Correct the manifest or the chart's values, such as commonLabels, or ask the cluster's administrator";
-  const withoutFullStop = message.replace(/[.]$/, '');
+};
+
+const explainRefusal = (error: ApiError): Diagnosis => {
+  const withoutFullStop = error.message.replace(/[.]$/, '');
   return {
     reason: 'ObjectRefused',
-    message: `Kubernetes refuses an object of this Vault: ${withoutFullStop}. ${advice}.`,
+    message: `Kubernetes refuses an object of this Vault: ${withoutFullStop}. ${refusalAdvice(error)}.`,
   };
 };
 

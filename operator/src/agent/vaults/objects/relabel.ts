@@ -1,5 +1,5 @@
 /**
- * Adds the chart's labels and annotations to a Vault's existing claims and Secrets. Unlike the
+ * Adds the agent's and the chart's labels and annotations to a Vault's existing claims and Secrets. Unlike the
  * Vault's other objects, these are not applied again in each reconcile.
  */
 import type { Vault } from '@scs/protocol/resources';
@@ -9,8 +9,8 @@ import * as kinds from '../../../kube/kinds.ts';
 import type { KubeObject, ObjectMeta, PersistentVolumeClaim } from '../../../kube/objects.ts';
 import { sameJson } from '../../../kube/same-json.ts';
 import { sourceSecretName } from './source-objects.ts';
-import { claimNames } from './vault-claims.ts';
-import { unownedMetadata, vaultObjectName } from './vault-objects.ts';
+import { claimMetadata, claimName, claimNames } from './vault-claims.ts';
+import { vaultObjectName } from './vault-objects.ts';
 
 /** Returns undefined if the object has all entries, or is not the agent's. */
 const updatedMetadata = ({ metadata }: KubeObject, wanted: ObjectMeta): ObjectMeta | undefined => {
@@ -26,16 +26,16 @@ export const relabel = async (
   inherited: Inherited | undefined,
   signal: AbortSignal,
 ): Promise<void> => {
-  if (!inherited?.commonLabels && !inherited?.commonAnnotations) return;
   const namespace = vault.metadata.namespace!;
-  const wanted = (name: string): ObjectMeta => commonMetadata(unownedMetadata(vault, name), inherited);
+  const wanted = (name: string): ObjectMeta => commonMetadata(claimMetadata(vault, name), inherited);
   const prefix = vaultObjectName(vault.metadata.name);
-  for (const name of [`${prefix}-data-key`, sourceSecretName(prefix)]) {
+  const inherits = inherited?.commonLabels ?? inherited?.commonAnnotations;
+  for (const name of inherits ? [`${prefix}-data-key`, sourceSecretName(prefix)] : []) {
     const found = await cluster.get({ kind: kinds.Secret, namespace, name }, { signal });
     const metadata = found && updatedMetadata(found, wanted(name));
     if (metadata) await cluster.replace({ ...found, metadata }, { signal });
   }
-  for (const name of claimNames(vault)) {
+  for (const name of inherits ? claimNames(vault) : [claimName(vault, 'journal')]) {
     const kind = kinds.PersistentVolumeClaim;
     const found = await cluster.get<PersistentVolumeClaim>({ kind, namespace, name }, { signal });
     if (!found || !updatedMetadata(found, wanted(name))) continue;

@@ -5,11 +5,11 @@
  *
  * The journal records a Vault's budgets, consents and erasures. Its claim holds a second copy.
  */
-import { VaultSpec, type Vault } from '@scs/protocol/resources';
+import { backupsOf, VaultSpec, type Vault } from '@scs/protocol/resources';
 import type { Cluster } from '../../../kube/client.ts';
 import { ignoring, isApiError, REFUSALS } from '../../../kube/errors.ts';
 import * as kinds from '../../../kube/kinds.ts';
-import type { PersistentVolumeClaim, StatefulSet } from '../../../kube/objects.ts';
+import type { ObjectMeta, PersistentVolumeClaim, StatefulSet } from '../../../kube/objects.ts';
 import { bytesOf } from '../../../kube/quantity.ts';
 import type { Diagnosis } from '../../pod-diagnosis.ts';
 import type { OwnClaims } from './extra-volumes.ts';
@@ -24,9 +24,9 @@ type VolumePurpose = (typeof VOLUMES)[number];
  * journal gets that volume's size: the Vault's file holds the journal too, so the copy never fills
  * first.
  */
-const defaultSize = ({ storage, backup }: VaultSpec, purpose: ClaimPurpose): string => {
-  if (purpose !== 'backup' || !backup) return storage.size;
-  return multiplyQuantity(storage.size, backup.keep + 1);
+const defaultSize = (spec: VaultSpec, purpose: ClaimPurpose): string => {
+  const backups = purpose === 'backup' && backupsOf(spec);
+  return backups ? multiplyQuantity(spec.storage.size, backups.keep + 1) : spec.storage.size;
 };
 
 /** Keeps the unit and rounds up: 1.5Gi times 3 is 5Gi. */
@@ -36,7 +36,7 @@ const multiplyQuantity = (quantity: string, factor: number): string =>
 const sizeOf = (spec: VaultSpec, purpose: VolumePurpose): string =>
   purpose === 'data' ? spec.storage.size : (spec[purpose]?.size ?? defaultSize(spec, purpose));
 
-const claimName = ({ metadata }: Vault, purpose: VolumePurpose): string =>
+export const claimName = ({ metadata }: Vault, purpose: VolumePurpose): string =>
   `${purpose}-${vaultObjectName(metadata.name)}-0`;
 
 export const claimNames = (vault: Vault): string[] => VOLUMES.map((purpose) => claimName(vault, purpose));
@@ -62,13 +62,22 @@ export const existingClaim = async (
   return undefined;
 };
 
+/** A tool that restored the journal's copy together with the volume would undo revocations. */
+const LEFT_OUT_OF_BACKUPS = { 'velero.io/exclude-from-backup': 'true' };
+
+export const claimMetadata = (vault: Vault, name: string): ObjectMeta => {
+  const metadata = unownedMetadata(vault, name);
+  const isJournal = name === claimName(vault, 'journal');
+  return isJournal ? { ...metadata, labels: { ...metadata.labels, ...LEFT_OUT_OF_BACKUPS } } : metadata;
+};
+
 export const ownClaim = (vault: Vault, purpose: ClaimPurpose): PersistentVolumeClaim => {
   const spec = VaultSpec.parse(vault.spec);
   const storageClassName = spec[purpose]?.storageClassName ?? spec.storage.storageClassName;
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
-    metadata: unownedMetadata(vault, claimName(vault, purpose)),
+    metadata: claimMetadata(vault, claimName(vault, purpose)),
     spec: {
       accessModes: ['ReadWriteOnce'],
       ...(storageClassName && { storageClassName }),
@@ -80,11 +89,7 @@ export const ownClaim = (vault: Vault, purpose: ClaimPurpose): PersistentVolumeC
 const namesLocation = (place: VaultSpec[ClaimPurpose]): boolean =>
   (place?.volumeClaim ?? place?.s3 ?? place?.azure) !== undefined;
 
-export interface EnsuredClaims {
-  readonly own: OwnClaims;
-  /** The reason why the journal's default claim could not be created. */
-  readonly refused?: Diagnosis;
-}
+const needsBackupClaim = (spec: VaultSpec): boolean => backupsOf(spec) !== undefined && !namesLocation(spec.backup);
 
 /** Creates the claim if it is missing, and returns its name. */
 const ensureClaim = async (
@@ -112,30 +117,13 @@ const leftoverJournalClaim = async (
 export const ensureClaims = async (
   cluster: Pick<Cluster, 'get' | 'create'>,
   vault: Vault,
-  journalByDefault: boolean,
   signal: AbortSignal,
-): Promise<EnsuredClaims> => {
-  const { journal, backup } = vault.spec;
-  const needsBackupClaim = backup && !namesLocation(backup);
-  const needsJournalClaim = journal ? !namesLocation(journal) : journalByDefault;
-  const backupClaim = needsBackupClaim ? await ensureClaim(cluster, vault, 'backup', signal) : undefined;
-  try {
-    const journalClaim = needsJournalClaim
-      ? await ensureClaim(cluster, vault, 'journal', signal)
-      : await leftoverJournalClaim(cluster, vault, signal);
-    return { own: { backup: backupClaim, journal: journalClaim } };
-  } catch (thrown) {
-    // A quota must not stop a Vault whose manifest never asked for this claim.
-    if (journal || !isApiError(thrown, 'Forbidden')) throw thrown;
-    return {
-      own: { backup: backupClaim },
-      refused: {
-        reason: 'ClaimRefused',
-        message: `The journal has no copy, because Kubernetes refuses its claim: ${thrown.message}`,
-      },
-    };
-  }
-};
+): Promise<OwnClaims> => ({
+  journal: namesLocation(vault.spec.journal)
+    ? await leftoverJournalClaim(cluster, vault, signal)
+    : await ensureClaim(cluster, vault, 'journal', signal),
+  backup: needsBackupClaim(vault.spec) ? await ensureClaim(cluster, vault, 'backup', signal) : undefined,
+});
 
 /** Returns the claim template of an existing StatefulSet, which can't change. */
 export const installedTemplate = async (
@@ -188,7 +176,7 @@ export const growClaims = async (
   const isUsed = {
     data: true,
     journal: !namesLocation(spec.journal),
-    backup: spec.backup && !namesLocation(spec.backup),
+    backup: needsBackupClaim(spec),
   };
   const gaps: Diagnosis[] = [];
   for (const purpose of VOLUMES.filter((volume) => isUsed[volume])) {
