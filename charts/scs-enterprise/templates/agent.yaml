@@ -71,9 +71,10 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [get, create, patch]
+  # A restore onto a new volume needs a new StatefulSet. The old one's claim stays.
   - apiGroups: [apps]
     resources: [statefulsets]
-    verbs: [get, create, patch]
+    verbs: [get, create, patch, delete]
   - apiGroups: [apps]
     resources: [deployments]
     resourceNames: [scs-agent]

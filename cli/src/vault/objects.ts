@@ -1,7 +1,7 @@
 /** Accesses the objects of a Vault that its owner's commands change. All methods throw ScsError. */
 import { CoreV1Api, CustomObjectsApi, PatchStrategy, setHeaderOptions, type V1Pod } from '@kubernetes/client-node';
 import * as z from 'zod';
-import { GROUP, VaultStatus, VERSION, type VaultSpec } from '@scs/protocol/resources';
+import { GROUP, VaultStatus, VERSION, type DataVolume, type VaultSpec } from '@scs/protocol/resources';
 import { apiCaller, ownKubeConfig } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
 import { ignoring } from '@scs/client/core';
@@ -25,7 +25,9 @@ export interface VaultObjects {
   /** Null removes an annotation. */
   readonly annotate: (annotations: Readonly<Record<string, string | null>>) => Promise<void>;
   readonly patchSpec: (spec: Partial<VaultSpec>) => Promise<void>;
-  readonly deleteDataClaim: () => Promise<void>;
+  /** Whether the volume's claim exists, and is not being deleted. */
+  readonly hasClaim: (volume: DataVolume) => Promise<boolean>;
+  readonly deleteClaim: (volume: DataVolume) => Promise<void>;
 }
 
 const ignoreNotFound = ignoring('NotFound');
@@ -72,7 +74,7 @@ export const vaultObjects = (invocation: Invocation, name: string): VaultObjects
   const vault = { group: GROUP, version: VERSION, plural: 'vaults', namespace, name };
   const label = `Vault ${namespace}/${name}`;
   const pod = `vault-${name}-0`;
-  const claim = `data-vault-${name}-0`;
+  const claimOf = (volume: DataVolume) => ({ namespace, name: `${volume}-${pod}` });
   const patch = async (body: object): Promise<void> => {
     await callApi(label, () => objects.patchNamespacedCustomObject({ ...vault, body }, asMergePatch));
   };
@@ -87,10 +89,14 @@ export const vaultObjects = (invocation: Invocation, name: string): VaultObjects
       callApi(`pod ${namespace}/${pod}`, () => core.readNamespacedPod({ namespace, name: pod })).catch(ignoreNotFound),
     annotate: (annotations) => patch({ metadata: { annotations } }),
     patchSpec: (spec) => patch({ spec }),
-    deleteDataClaim: async () => {
-      await callApi(`claim ${namespace}/${claim}`, () =>
-        core.deleteNamespacedPersistentVolumeClaim({ namespace, name: claim }),
-      ).catch(ignoreNotFound);
+    hasClaim: async (volume) => {
+      const read = () => core.readNamespacedPersistentVolumeClaim(claimOf(volume));
+      const claim = await callApi(`claim ${namespace}/${volume}-${pod}`, read).catch(ignoreNotFound);
+      return claim !== undefined && !claim.metadata?.deletionTimestamp;
+    },
+    deleteClaim: async (volume) => {
+      const remove = () => core.deleteNamespacedPersistentVolumeClaim(claimOf(volume));
+      await callApi(`claim ${namespace}/${volume}-${pod}`, remove).catch(ignoreNotFound);
     },
   };
 };

@@ -15,11 +15,13 @@ export const diagnosePod = (pod: Pod | undefined): Diagnosis | undefined => {
   return unschedulable(pod) ?? injectedFailure(pod) ?? waiting(pod) ?? failed(pod);
 };
 
-const otherClaimsHint = (spec: Pod['spec']): string => {
-  const claims = (spec?.volumes ?? []).flatMap(({ name, persistentVolumeClaim: claim }) =>
-    claim && name !== 'data' ? [claim.claimName] : [],
+const unboundAdvice = (pod: string, spec: Pod['spec']): string => {
+  // A StatefulSet lists the claim of its template first.
+  const [first = `data-${pod}`, ...others] = (spec?.volumes ?? []).flatMap(
+    ({ persistentVolumeClaim: claim }) => claim?.claimName ?? [],
   );
-  return claims.length === 0 ? '' : `; look at ${claims.join(' and ')} too`;
+  const hint = others.length === 0 ? '' : `; look at ${others.join(' and ')} too`;
+  return ` "kubectl describe pvc ${first}" says why its volume isn't bound${hint}.`;
 };
 const adviceFor = ({ metadata: { name, labels }, spec }: Pod, message: string): string => {
   const program = labels?.['app.kubernetes.io/name'];
@@ -27,9 +29,7 @@ const adviceFor = ({ metadata: { name, labels }, spec }: Pod, message: string): 
   if (program === 'scs-slice' && needsTee) return ` ${TEE_ADVICE}`;
   if (program === 'scs-vault' && message.includes('Insufficient memory'))
     return " Add a node, or lower spec.resources.memoryMiB or the chart's vaults.memoryRequestPercent.";
-  return message.includes('unbound')
-    ? ` "kubectl describe pvc data-${name}" says why its volume isn't bound${otherClaimsHint(spec)}.`
-    : '';
+  return message.includes('unbound') ? unboundAdvice(name, spec) : '';
 };
 
 const unschedulable = (pod: Pod): Diagnosis | undefined => {

@@ -79,6 +79,8 @@ export {
   vaultChoiceText,
 } from './vault-choice.ts';
 export {
+  DATA_VOLUME,
+  DATA_VOLUMES,
   NO_BACKUP,
   RESTORE_BACKUP,
   RESTORE_REQUEST,
@@ -86,6 +88,7 @@ export {
   RestoreOutcome,
   VaultSpec,
   VaultStatus,
+  type DataVolume,
   type Vault,
 } from './vault.ts';
 export {

@@ -232,6 +232,11 @@ export const RESTORE_REQUEST = `${GROUP}/restore-request`;
  * The backup that the request asks for, `latest` or an id. It is there while the request is open.
  */
 export const RESTORE_BACKUP = `${GROUP}/restore-backup`;
+/** A Vault's records lie on one of these claim templates. A restore onto a new volume takes the other. */
+export const DATA_VOLUMES = ['data', 'data2'] as const;
+export type DataVolume = (typeof DATA_VOLUMES)[number];
+/** Names the one of `DATA_VOLUMES` that the Vault is to use. */
+export const DATA_VOLUME = `${GROUP}/data-volume`;
 /** In place of a backup's id, this asks for a restore from the journal's copy alone. */
 export const NO_BACKUP = 'none';
 export const RestoreOutcome = z.object({

@@ -316,6 +316,7 @@ describe('N10: rights', () => {
     ['delete', 'services'],
     ['create', 'secrets'],
     ['patch', 'statefulsets.apps'],
+    ['delete', 'statefulsets.apps'],
     ['list', 'replicasets.apps'],
     ['create', 'networkpolicies.networking.k8s.io'],
     ['create', 'events.events.k8s.io'],

@@ -1,4 +1,4 @@
-import { VaultSpec, type Vault } from '@scs/protocol/resources';
+import { DATA_VOLUME, VaultSpec, type Vault } from '@scs/protocol/resources';
 import { markVaultsUnknown } from '@scs/operator/internal/agent/vaults/agent-stopped.ts';
 import { aConfig } from '@scs/operator/internal/agent/testing/a-config.ts';
 import { vaultDataKey } from '@scs/operator/internal/agent/vaults/objects/vault-objects.ts';
@@ -145,6 +145,19 @@ test("B8: the journal's copy has a claim by default, which stays mounted when th
       .claims;
   expect(await naming('far-away')).toEqual({ journal: 'far-away', 'former-journal': 'journal-vault-safe-0' });
   expect(await naming('journal-vault-safe-0')).toEqual({ journal: 'journal-vault-safe-0' });
+});
+
+test('B8: a restore onto a new volume gets another claim, and the old one stays', async () => {
+  await podAfter('moved');
+  const vault = await applied('moved');
+  const annotations = { [DATA_VOLUME]: 'data2' };
+  await cluster.replace({ ...vault, metadata: { ...vault.metadata, annotations } });
+  const claim = await until('a pod on the new volume', async () => {
+    await reconciled('moved');
+    return (await podOf('moved'))?.spec?.volumes?.find(({ name }) => name === 'data2')?.persistentVolumeClaim;
+  });
+  expect(claim.claimName).toBe('data2-vault-moved-0');
+  expect((await claimOf('data-vault-moved-0'))!.metadata.deletionTimestamp).toBeUndefined();
 });
 
 test('an agent that stops leaves no Vault ready', async () => {

@@ -4,11 +4,19 @@
  *
  * The enterprise's agent sees the annotation and restarts the Vault's pod. The pod reads a backup
  * and replays the journal, which has consents, erasures and budget charges, but no records. The
- * backup `none` (NO_BACKUP) restores from the journal alone.
+ * backup `none` (NO_BACKUP) restores from the journal alone. With `--new-volume` the pod gets another
+ * claim, and the old one is deleted only once the Vault works there.
  */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NO_BACKUP, RESTORE_BACKUP, RESTORE_REQUEST, type VaultStatus } from '@scs/protocol/resources';
+import {
+  DATA_VOLUME,
+  NO_BACKUP,
+  RESTORE_BACKUP,
+  RESTORE_REQUEST,
+  type DataVolume,
+  type VaultStatus,
+} from '@scs/protocol/resources';
 import { relayedError, ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { confirmLoss } from '../../shell/confirm.ts';
@@ -45,27 +53,27 @@ const progressLine = (restorePod: VaultPod, status: VaultStatus | undefined): st
   return `waiting for the Vault's pod. ${conditionOf(status, 'Ready')?.message ?? ''}`;
 };
 
-/**
- * Polls until the restore ends, and returns the lines that report it. Throws ScsError if it fails.
- */
+type Ending = { readonly failure: ScsError } | { readonly backup: string; readonly status: VaultStatus };
+
+/** Polls until the restore ends. Throws ScsError if it is interrupted, or the cluster can't be read. */
 const follow = async (
   { err, signal }: Invocation,
   objects: VaultObjects,
   name: string,
   request: string,
-): Promise<string[]> => {
+): Promise<Ending> => {
   let lastLine = '';
   let silentPolls = 0;
   for (;;) {
-    const [{ status }, pod] = await Promise.all([objects.vault(), objects.pod()]);
-    const outcome = status?.lastRestore?.request === request ? status.lastRestore : undefined;
+    const [{ status = {} }, pod] = await Promise.all([objects.vault(), objects.pod()]);
+    const outcome = status.lastRestore?.request === request ? status.lastRestore : undefined;
     if (outcome?.error !== undefined)
-      throw restoreError(name, `${outcome.error}. It goes on with the data that it had`);
-    if (outcome) return restoredLines(name, outcome.backup, status);
+      return { failure: restoreError(name, `${outcome.error}. It goes on with the data that it had`) };
+    if (outcome) return { backup: outcome.backup, status };
 
     const restorePod = pod?.metadata?.annotations?.[RESTORE_REQUEST] === request ? pod : undefined;
     const failure = terminationMessage(restorePod);
-    if (failure) throw restoreError(name, failure);
+    if (failure) return { failure: restoreError(name, failure) };
 
     const line = progressLine(restorePod, status);
     silentPolls++;
@@ -89,8 +97,8 @@ const hasNoBackup = ({ reason }: Condition): boolean => reason === 'BackupNotCon
 const allowsRestore = (restorable: Condition, backup: string, newVolume: boolean): boolean => {
   const hasFault = restorable.status === 'False';
   if (backup === NO_BACKUP && (hasNoBackup(restorable) || !hasFault)) return true;
-  // --new-volume deletes the volume, so the condition must be True. Otherwise a fault of the
-  // journal is let through, because the Vault handles it itself.
+  // A new volume can't show what the journal's copy lacks, so the condition must be True. Otherwise a
+  // fault of the journal is let through, because the Vault handles it itself.
   if (newVolume) return restorable.status === 'True';
   return !hasFault || restorable.reason.startsWith('Journal');
 };
@@ -123,7 +131,7 @@ const sourceText = (backup: string, { lastBackupTime }: VaultStatus): string => 
   return lastBackupTime ? `its last backup, of ${lastBackupTime}` : 'its last backup';
 };
 
-const restoredLines = (name: string, id: string, { conditions = [] }: VaultStatus = {}): string[] => [
+const restoredLines = (name: string, id: string, { conditions = [] }: VaultStatus): string[] => [
   id === NO_BACKUP
     ? `Vault ${name} is restored from its journal, with its keys and every consent, revocation, erasure and charge.`
     : `Vault ${name} is restored from backup ${id}, with every later consent, revocation, erasure and charge.`,
@@ -139,6 +147,44 @@ const LOSS_WITHOUT_BACKUP = {
   dropped: 'All its records must be imported again.',
 };
 
+interface Move {
+  readonly from: DataVolume;
+  readonly to: DataVolume;
+}
+
+/** Throws UsageError if both claims exist, because either may hold the only records. */
+const plannedMove = async (objects: VaultObjects, name: string): Promise<Move> => {
+  const [hasFirst, hasSecond] = await Promise.all([objects.hasClaim('data'), objects.hasClaim('data2')]);
+  if (hasFirst && hasSecond)
+    throw new UsageError(
+      `An earlier restore has left both claims data-vault-${name}-0 and data2-vault-${name}-0. Finish it without --new-volume. Once the Vault works, delete the claim that its pod does not mount.`,
+    );
+  return hasSecond ? { from: 'data2', to: 'data' } : { from: 'data', to: 'data2' };
+};
+
+/** Deletes the old claim if the Vault works on the new one, and otherwise returns to the old. */
+const endMove = async (objects: VaultObjects, name: string, { from, to }: Move, ending: Ending): Promise<string> => {
+  const goBack = async (failure: ScsError): Promise<never> => {
+    await objects.annotate({ [DATA_VOLUME]: from, [RESTORE_BACKUP]: null });
+    await objects.deleteClaim(to);
+    throw relayedError(failure.code, `${failure.message} It returns to its old volume.`);
+  };
+  if ('failure' in ending) return goBack(ending.failure);
+  const ready = conditionOf(ending.status, 'Ready');
+  if (ready?.reason === 'JournalBehind') return goBack(restoreError(name, `${ready.reason}: ${ready.message}`));
+
+  const old = `${from}-vault-${name}-0`;
+  const pod = await objects.pod();
+  if (!pod?.spec?.volumes?.some((volume) => volume.name === to)) {
+    await objects.annotate({ [DATA_VOLUME]: null });
+    return `It still uses ${old}, because its agent is too old for --new-volume.`;
+  }
+  if (ready?.reason === 'MastersUnavailable')
+    return `No master has confirmed its journal yet. Once the Vault is Ready, delete the old claim ${old}.`;
+  await objects.deleteClaim(from);
+  return `The old claim ${old} is deleted.`;
+};
+
 const run = async (invocation: Invocation<'backup', 'new-volume' | 'yes'>, name: string): Promise<void> => {
   const given = invocation.text('backup');
   if (given !== undefined && !BACKUP_CHOICE.test(given))
@@ -147,18 +193,24 @@ const run = async (invocation: Invocation<'backup', 'new-volume' | 'yes'>, name:
   const { status = {} } = await objects.vault();
   const newVolume = invocation.flag('new-volume');
   const backup = chosenBackup(name, status, given, newVolume);
+  const move = newVolume ? await plannedMove(objects, name) : undefined;
 
   const { danger, dropped } = backup === NO_BACKUP ? LOSS_WITHOUT_BACKUP : LOSS_WITH_BACKUP;
-  const lost = newVolume ? `Its volume is deleted first, for good. ${dropped}` : dropped;
+  const lost = move ? `${dropped} The old volume is deleted once the new one works.` : dropped;
   const question = `Restore Vault ${name} from ${sourceText(backup, status)}? ${lost}`;
   await confirmLoss(invocation, danger, question, 'Nothing was restored.');
 
   const request = randomUUID();
-  // The claim is deleted once the pod ends, which the request triggers.
-  if (newVolume) await objects.deleteDataClaim();
-  await objects.annotate({ [RESTORE_REQUEST]: request, [RESTORE_BACKUP]: backup });
+  await objects.annotate({
+    [RESTORE_REQUEST]: request,
+    [RESTORE_BACKUP]: backup,
+    ...(move && { [DATA_VOLUME]: move.to }),
+  });
   try {
-    for (const line of await follow(invocation, objects, name, request)) invocation.out(line);
+    const ending = await follow(invocation, objects, name, request);
+    const moved = move ? [await endMove(objects, name, move, ending)] : [];
+    if ('failure' in ending) throw ending.failure;
+    for (const line of [...restoredLines(name, ending.backup, ending.status), ...moved]) invocation.out(line);
   } finally {
     // A leftover request would overwrite a volume that somebody puts back later.
     if (!invocation.signal.aborted) await objects.annotate({ [RESTORE_BACKUP]: null });
@@ -169,10 +221,10 @@ export const vaultRestore: CliCommand = vaultCommand({
   verb: 'restore',
   usage: ['[--backup ID] [--new-volume] [--yes]'],
   about:
-    'Starts the Vault again from a backup, and replays its journal: no consent, revocation, erasure or charge is lost.\nWithout a backup, a Vault that has lost its volume comes back from its journal, and needs its files again.\nA restore that fails leaves the Vault as it was, unless --new-volume has deleted its volume.\nYou need the rights to get and patch the Vault, and to get pods.',
+    'Starts the Vault again from a backup, and replays its journal: no consent, revocation, erasure or charge is lost.\nWithout a backup, a Vault that has lost its volume comes back from its journal, and needs its files again.\nA restore that fails leaves the Vault as it was.\nYou need the rights to get and patch the Vault, and to get pods.',
   options: {
     backup: { value: 'ID', help: 'as "vault backups" lists it, or none for the journal alone (default: the latest)' },
-    'new-volume': { help: "delete the Vault's volume first, when it can't be mounted or is too full" },
+    'new-volume': { help: "restore onto a new volume, when the old one can't be mounted or is too full" },
     yes: { help: 'do not ask' },
   },
   run: (invocation, { name }) => run(invocation, name),

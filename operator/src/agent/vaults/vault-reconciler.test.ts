@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import { encodeCanonical, hex } from '@scs/protocol/core';
-import { specDigest, VaultSpec, wrappingKeyIdOf, type Vault } from '@scs/protocol/resources';
+import { DATA_VOLUME, specDigest, VaultSpec, wrappingKeyIdOf, type Vault } from '@scs/protocol/resources';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { ApiError } from '../../kube/errors.ts';
+import type { StatefulSet } from '../../kube/objects.ts';
 import { MemoryCluster, type ApiRequest } from '../../kube/testing/memory-cluster.ts';
 import { aConfig } from '../testing/a-config.ts';
 import { reconcileVault, type VaultContext } from './vault-reconciler.ts';
@@ -182,6 +183,33 @@ test("B8: the journal's claim of an earlier release is left out of Velero's back
   const labelOf = (name: string) =>
     cluster.find('PersistentVolumeClaim', name)!.metadata.labels!['velero.io/exclude-from-backup'];
   expect(['journal-vault-shoppers-0', 'backup-vault-shoppers-0'].map(labelOf)).toEqual(['true', undefined]);
+});
+
+const dataVolumeIn = (cluster: MemoryCluster) => {
+  const { volumeClaimTemplates, template } = cluster.find<StatefulSet>('StatefulSet', 'vault-shoppers')!.spec!;
+  const mount = template.spec!.containers[0]!.volumeMounts!.find(({ mountPath }) => mountPath === '/var/lib/scs');
+  expect(volumeClaimTemplates!.map(({ metadata }) => metadata!.name)).toEqual([mount!.name]);
+  return mount!.name;
+};
+
+test('B8: a Vault moves to the volume that a restore names, and back, and no claim is deleted', async () => {
+  const cluster = new MemoryCluster();
+  const volumes = [];
+  for (const asked of [undefined, 'data2', undefined, 'data']) {
+    const annotations = asked ? { [DATA_VOLUME]: asked } : {};
+    await reconcile(cluster, {}, { ...vault, metadata: { ...vault.metadata, annotations } });
+    volumes.push(dataVolumeIn(cluster));
+  }
+  expect(volumes).toEqual(['data', 'data2', 'data2', 'data']);
+  const deleted = cluster.writes.filter(({ verb }) => verb === 'delete').map(({ kind }) => kind);
+  expect(deleted).toEqual(['StatefulSet', 'StatefulSet']);
+});
+
+test('B8: a restored Vault that is created again finds its volume', async () => {
+  const claim = anObject('PersistentVolumeClaim', 'data2-vault-shoppers-0');
+  const cluster = new MemoryCluster([claim, aDataKey({ key: 'a2V5' })]);
+  await reconcile(cluster);
+  expect(dataVolumeIn(cluster)).toBe('data2');
 });
 
 test('what the API server refuses is said with its words', async () => {

@@ -16,7 +16,7 @@ import { withAllowedRights } from './rights-objects.ts';
 import { ensureSourceSecret, sourceSecretName } from './source-objects.ts';
 import { isStale } from './stale-pod.ts';
 import { diagnoseStatefulPod } from './stateful-pod.ts';
-import { ensureClaims, installedTemplate } from './vault-claims.ts';
+import { ensureClaims, ensureTemplate } from './vault-claims.ts';
 import {
   metadataOf,
   rightsService,
@@ -62,7 +62,7 @@ export const ensureObjects = async (
     await cluster.apply(vaultNetworkPolicy(vault, config), { signal });
     const own = await ensureClaims(cluster, vault, signal);
 
-    const template = await installedTemplate(cluster, vault, signal);
+    const template = await ensureTemplate(cluster, vault, config.inherited, signal);
     const wanted = vaultStatefulSet(vault, { ...config, trustDigest }, own, template);
     const stored = await cluster.apply(wanted, { signal });
     if (isStale(stored, pod)) {
@@ -100,10 +100,7 @@ const explainRefusal = (error: ApiError): Diagnosis => {
 const isOwnedBy = (object: KubeObject | undefined, vault: Vault): boolean =>
   object?.metadata.ownerReferences?.some(({ uid }) => uid === vault.metadata.uid) === true;
 
-/**
- * Applies the readers' StatefulSet. The agent may not delete StatefulSets, so it scales an unneeded
- * one to zero.
- */
+/** Applies the readers' StatefulSet. An unneeded one is scaled to zero. */
 const ensureReaders = async (
   context: ObjectsContext,
   vault: Vault,

@@ -5,9 +5,10 @@
  *
  * The journal records a Vault's budgets, consents and erasures. Its claim holds a second copy.
  */
-import { backupsOf, VaultSpec, type Vault } from '@scs/protocol/resources';
+import { backupsOf, DATA_VOLUME, DATA_VOLUMES, VaultSpec, type Vault } from '@scs/protocol/resources';
 import type { Cluster } from '../../../kube/client.ts';
 import { ignoring, isApiError, REFUSALS } from '../../../kube/errors.ts';
+import { commonMetadata, type Inherited } from '../../../kube/inherited.ts';
 import * as kinds from '../../../kube/kinds.ts';
 import type { ObjectMeta, PersistentVolumeClaim, StatefulSet } from '../../../kube/objects.ts';
 import { bytesOf } from '../../../kube/quantity.ts';
@@ -16,7 +17,7 @@ import type { OwnClaims } from './extra-volumes.ts';
 import { unownedMetadata, vaultObjectName, type ClaimTemplate } from './vault-objects.ts';
 
 type ClaimPurpose = keyof OwnClaims;
-const VOLUMES = ['data', 'journal', 'backup'] as const;
+const VOLUMES = [...DATA_VOLUMES, 'journal', 'backup'] as const;
 type VolumePurpose = (typeof VOLUMES)[number];
 
 /**
@@ -34,7 +35,9 @@ const multiplyQuantity = (quantity: string, factor: number): string =>
   quantity.replace(/[0-9.]+/, (number) => String(Math.ceil(Number(number) * factor)));
 
 const sizeOf = (spec: VaultSpec, purpose: VolumePurpose): string =>
-  purpose === 'data' ? spec.storage.size : (spec[purpose]?.size ?? defaultSize(spec, purpose));
+  purpose === 'journal' || purpose === 'backup'
+    ? (spec[purpose]?.size ?? defaultSize(spec, purpose))
+    : spec.storage.size;
 
 export const claimName = ({ metadata }: Vault, purpose: VolumePurpose): string =>
   `${purpose}-${vaultObjectName(metadata.name)}-0`;
@@ -125,15 +128,34 @@ export const ensureClaims = async (
   backup: needsBackupClaim(vault.spec) ? await ensureClaim(cluster, vault, 'backup', signal) : undefined,
 });
 
-/** Returns the claim template of an existing StatefulSet, which can't change. */
-export const installedTemplate = async (
+/** Finds the volume of a deleted Vault of this name. A new Vault takes the first. */
+const existingDataVolume = async (
   cluster: Pick<Cluster, 'get'>,
-  { metadata }: Vault,
+  vault: Vault,
   signal: AbortSignal,
-): Promise<ClaimTemplate | undefined> => {
-  const ref = { kind: kinds.StatefulSet, namespace: metadata.namespace!, name: vaultObjectName(metadata.name) };
+): Promise<string> => {
+  for (const volume of DATA_VOLUMES) if (await getClaim(cluster, vault, volume, signal)) return volume;
+  return DATA_VOLUMES[0];
+};
+
+/**
+ * Returns the claim template for the Vault's StatefulSet. A template can't change, so a restore onto
+ * a new volume deletes the StatefulSet. Its claim stays.
+ */
+export const ensureTemplate = async (
+  cluster: Pick<Cluster, 'get' | 'delete'>,
+  vault: Vault,
+  inherited: Inherited | undefined,
+  signal: AbortSignal,
+): Promise<ClaimTemplate> => {
+  const { namespace, name, annotations } = vault.metadata;
+  const ref = { kind: kinds.StatefulSet, namespace: namespace!, name: vaultObjectName(name) };
   const set = await cluster.get<StatefulSet>(ref, { signal });
-  return set?.spec?.volumeClaimTemplates?.[0];
+  const installed = set?.spec?.volumeClaimTemplates?.[0];
+  const asked = DATA_VOLUMES.find((volume) => volume === annotations?.[DATA_VOLUME]);
+  if (installed && (asked === undefined || asked === installed.metadata?.name)) return installed;
+  if (set) await cluster.delete(ref, { uid: set.metadata.uid, signal });
+  return { metadata: commonMetadata({ name: asked ?? (await existingDataVolume(cluster, vault, signal)) }, inherited) };
 };
 
 const growClaim = async (
@@ -175,6 +197,7 @@ export const growClaims = async (
   const spec = VaultSpec.parse(vault.spec);
   const isUsed = {
     data: true,
+    data2: true,
     journal: !namesLocation(spec.journal),
     backup: needsBackupClaim(spec),
   };

@@ -9,7 +9,6 @@ import {
   type Vault,
 } from '@scs/protocol/resources';
 import { activationParts } from './activation-objects.ts';
-import { commonMetadata } from '../../../kube/inherited.ts';
 import { scpKind } from '../../../kube/kinds.ts';
 import type { ConfigMap, KubeObject, Secret, Service, StatefulSet } from '../../../kube/objects.ts';
 import { ownerReference } from '../../../kube/owner.ts';
@@ -137,7 +136,6 @@ type PodSetting =
   | 'helpers'
   | 'placement'
   | 'resources'
-  | 'inherited'
   | 'isOpenShift'
   | 'proxy'
   | 'trustedCa'
@@ -145,7 +143,13 @@ type PodSetting =
   | 'vaultRequestPercent';
 type PodConfig = Pick<AgentConfig, PodSetting>;
 
-const vaultPodSpec = (vault: Vault, spec: VaultSpec, config: PodConfig, own: OwnClaims): PodSpec => {
+const vaultPodSpec = (
+  vault: Vault,
+  spec: VaultSpec,
+  config: PodConfig,
+  own: OwnClaims,
+  dataVolume: string,
+): PodSpec => {
   const parts: OptionalParts = {
     extraVolumes: extraVolumeParts(spec, own),
     rights: rightsParts(spec, config.sponsor),
@@ -159,7 +163,7 @@ const vaultPodSpec = (vault: Vault, spec: VaultSpec, config: PodConfig, own: Own
     enableServiceLinks: false,
     securityContext: podSecurity(config.isOpenShift)!,
     terminationGracePeriodSeconds: 30,
-    containers: [vaultContainer(vault, spec, config, parts)],
+    containers: [vaultContainer(vault, spec, config, parts, dataVolume)],
     volumes: vaultVolumes(vault, spec, parts),
   };
 };
@@ -172,7 +176,13 @@ interface OptionalParts {
   readonly authorities: ReturnType<typeof trustedCaParts>;
 }
 
-const vaultContainer = (vault: Vault, { resources }: VaultSpec, config: PodConfig, parts: OptionalParts): Container => {
+const vaultContainer = (
+  vault: Vault,
+  { resources }: VaultSpec,
+  config: PodConfig,
+  parts: OptionalParts,
+  dataVolume: string,
+): Container => {
   const { extraVolumes, rights, activation, authorities } = parts;
   const requestMiB = Math.ceil((resources.memoryMiB * config.vaultRequestPercent) / 100);
   return {
@@ -209,7 +219,7 @@ const vaultContainer = (vault: Vault, { resources }: VaultSpec, config: PodConfi
       { name: 'spec', mountPath: '/etc/scs/vault', readOnly: true },
       { name: 'data-key', mountPath: '/etc/scs/data-key', readOnly: true },
       { name: 'sources', mountPath: '/etc/scs/sources', readOnly: true },
-      { name: 'data', mountPath: '/var/lib/scs' },
+      { name: dataVolume, mountPath: '/var/lib/scs' },
       { name: 'tmp', mountPath: '/tmp' },
       ...extraVolumes.mounts,
       ...rights.mounts,
@@ -244,7 +254,7 @@ const vaultVolumes = (vault: Vault, spec: VaultSpec, parts: OptionalParts): Volu
 };
 
 /**
- * Builds the Vault's StatefulSet. `installed` is the claim template that it has already, which
+ * Builds the Vault's StatefulSet. It keeps the metadata and size of `template`, which
  * can't change. A change of `trustDigest` restarts the Vault, which reads the list of masters and
  * its certificate only at startup (P5).
  */
@@ -252,7 +262,7 @@ export const vaultStatefulSet = (
   vault: Vault,
   config: PodConfig & { readonly trustDigest: string },
   own: OwnClaims = {},
-  installed?: ClaimTemplate,
+  template: ClaimTemplate = { metadata: { name: 'data' } },
 ): StatefulSet => {
   const labels = labelsOf(vault);
   const spec = VaultSpec.parse(vault.spec);
@@ -277,15 +287,15 @@ export const vaultStatefulSet = (
             ...(restoreRequest !== undefined && { [RESTORE_REQUEST]: restoreRequest }),
           },
         },
-        spec: vaultPodSpec(vault, spec, config, own),
+        spec: vaultPodSpec(vault, spec, config, own, template.metadata!.name!),
       },
       volumeClaimTemplates: [
         {
-          metadata: installed?.metadata ?? commonMetadata({ name: 'data' }, config.inherited),
+          metadata: template.metadata!,
           spec: {
             accessModes: ['ReadWriteOnce'],
             ...(storage.storageClassName && { storageClassName: storage.storageClassName }),
-            resources: { requests: { storage: installed?.spec?.resources?.requests?.['storage'] ?? storage.size } },
+            resources: { requests: { storage: template.spec?.resources?.requests?.['storage'] ?? storage.size } },
           },
         },
       ],
