@@ -5,7 +5,7 @@
 import { aborted } from 'node:util';
 import { pino } from 'pino';
 import { authoritiesFor, enterpriseIdentity, type Authorities } from '@scs/proto';
-import { errorCode, parseHostPort, sleep, type Logger } from '@scs/runtime';
+import { errorCode, parseHostPort, realClock, sleep, type Logger } from '@scs/runtime';
 import { activationRefusal } from './activation/activation-check.ts';
 import { activationCommands } from './activation/commands.ts';
 import { socketPath, startAdmin } from './admin/socket.ts';
@@ -16,6 +16,7 @@ import { payoutsReport } from './dividends/payouts-report.ts';
 import { segmentBucketOf } from './external-storage.ts';
 import { startServer } from './grpc-server.ts';
 import { hasImports, type SourceLoader } from './loading.ts';
+import { reportJournal } from './masters/journal-reports.ts';
 import { ProcessState, startProbes } from './process-state.ts';
 import { missingRecords, SERVING, readinessOf } from './readiness.ts';
 import { startRights } from './rights/server.ts';
@@ -244,6 +245,7 @@ const startLoops = (
     every(MANIFEST_POLL_MS, retryApprovals, 'an approval is not journaled yet'),
     every(RULE_NOTES_MS, sealRules),
     uses.run(ending),
+    reportJournal(context, realClock, ending),
     every(DIVIDENDS_MS, runDividends, 'dividends are not done; trying again'),
     bucket && every(BUCKET_SWEEP_MS, () => bucket.sweep()),
     receipts && every(untilReceiptsPoll, () => receipts.poll(), 'parse tasks are not logged; trying again'),

@@ -272,6 +272,7 @@ const checkCommand = (
     case 'offence.report':
     case 'vault.answer':
     case 'vault.return':
+    case 'vault.journal':
     case 'enclave.ready':
     case 'slice.release':
     case 'task.resolve':

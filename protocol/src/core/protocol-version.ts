@@ -16,6 +16,8 @@ export const INTRODUCED_IN = {
   absencesExpire: 9,
   /** A join's numbers have the range of a report's, and its joiner orders Vaults' names like other texts. */
   revisedJoins: 11,
+  /** A Vault reports its journal's blinded head at fixed times (B8). */
+  journalReports: 11,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

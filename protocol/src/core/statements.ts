@@ -20,6 +20,7 @@ export type StatementKind =
   | 'member.invite'
   | 'vault.answer'
   | 'vault.return'
+  | 'vault.journal'
   | 'slice.release'
   | 'slice.evidence'
   | 'slice.masks'

@@ -150,6 +150,7 @@ export const VaultAnswer = z.strictObject({
 const counter = z.bigint().min(0n);
 /** `since` is the height at which the Vault was marked absent, so a report ends only one outage. */
 const VaultReturn = z.strictObject({ vault, since: counter });
+const JournalReport = z.strictObject({ vault, journal: z.strictObject({ sequence: counter, head: key }) });
 /**
  * The chain's side of the economy at the time of the reading. Bonds that are not listed are
  * unchanged.
@@ -258,6 +259,7 @@ export const Command = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('task.cancel'), uid, voucher }),
   z.strictObject({ type: z.literal('vault.answer'), statement: VaultAnswer, signature }),
   z.strictObject({ type: z.literal('vault.return'), statement: VaultReturn, signature }),
+  z.strictObject({ type: z.literal('vault.journal'), statement: JournalReport, signature }),
   z.strictObject({ type: z.literal('task.dispatch'), uid }),
   z.strictObject({ type: z.literal('enclave.ready'), statement: EnclaveReady, signature }),
   /** In a wide task, a slice's evidence comes here, and `aggregate.evidence` has no slices. */

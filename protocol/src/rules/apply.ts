@@ -37,6 +37,7 @@ import { removeVault } from './members/remove-vault.ts';
 import { generationFault, replaceMaster, withdrawReplacement } from './members/replace-master.ts';
 import { approveReplenishment } from './budget/replenishment.ts';
 import { applyVaultReturn } from './execution/vault-return.ts';
+import { applyJournalReport } from './execution/journal.ts';
 import { applyVaultAnswer } from './execution/vault-answer.ts';
 import { resolveTask } from './resolution/resolve-task.ts';
 import { changeCatalogue } from './governance/catalogue-versions.ts';
@@ -63,6 +64,7 @@ const rules: { readonly [T in CommandType]: Rule<T> } = {
   'task.cancel': (draft, { uid }, ctx) => cancelTask(draft, uid, ctx),
   'vault.answer': applyVaultAnswer,
   'vault.return': applyVaultReturn,
+  'vault.journal': applyJournalReport,
   'task.dispatch': (draft, { uid }, ctx) => dispatchTask(draft, uid, ctx),
   'enclave.ready': enclaveReady,
   'slice.release': releaseSlice,
@@ -120,7 +122,13 @@ const currentRules: RuleSet = { apply: applyCommand, nextCommands: dueCommands, 
 const rulesOf = (state: State): RuleSet =>
   state.must('meta').protocolVersion <= LAST_FROZEN_PROTOCOL ? frozenRules : currentRules;
 
-export const apply: RuleSet['apply'] = (state, command, ctx) => rulesOf(state).apply(state, command, ctx);
+export const apply: RuleSet['apply'] = (state, command, ctx) => {
+  const ruleSet = rulesOf(state);
+  // The frozen rules would throw on a command that they don't know.
+  if (ruleSet === frozenRules && command.type === 'vault.journal')
+    return { ok: false, fault: fault('Conflicts', `${command.type} needs a later version of the protocol`) };
+  return ruleSet.apply(state, command, ctx);
+};
 export const nextCommands: RuleSet['nextCommands'] = (state, now, genesis) =>
   rulesOf(state).nextCommands(state, now, genesis);
 export const simulateProposal: RuleSet['simulateProposal'] = (state, proposal, ctx) =>

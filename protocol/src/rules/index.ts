@@ -24,6 +24,7 @@ export { isVaultAbsent } from './execution/absent-vaults.ts';
 export { aggregateFault, sliceFault, taskEvidenceDigest } from './execution/aggregation.ts';
 export { envelopeOf, rankingOf } from './execution/dispatch.ts';
 export { identityOf } from './execution/enclave-ready.ts';
+export { journalReportPeriodMs } from './execution/journal.ts';
 export { canSpare, isClosed, maskingMs, maskTerms } from './execution/mask-set.ts';
 export { releaseStatementOf } from './execution/release.ts';
 export { awaitedVaults, isSliceDue } from './execution/interrupted-rounds.ts';

@@ -11,6 +11,7 @@ import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { TaskFollower } from '../tasks/follower.ts';
+import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { openSlice } from '../tasks/open-slice.ts';
 import { storeAndRelease, type ReleaseContext } from '../tasks/release.ts';
@@ -20,6 +21,7 @@ import { aGroup, OTHERS, OURS } from '../testing/a-group.ts';
 import { SliceEnclave } from '../testing/a-slice.ts';
 import { bought, fill, granted, openStore } from '../testing/a-store.ts';
 import { aStore } from '../testing/store-for-test.ts';
+import { reportJournal } from './journal-reports.ts';
 import {
   cachedRollbackRefusal,
   lastReportedHead,
@@ -120,6 +122,55 @@ test('B8: of two copies of a Vault that run at once, one speaks', async () => {
   expect(stateOf(await reserved(second))).toBe('reserved');
   expect(stateOf(await reserved())).toBe('asked');
   expect(stateOf(await reserved(second))).toBe('reserved');
+});
+
+const DAY_MS = 86_400_000;
+/** Runs the Vault's reports from noon on. The function advances to the next report, and returns its time. */
+const reporting = () => {
+  const clock = fakeClock(DAY_MS / 2);
+  const stop = new AbortController();
+  const loop = reportJournal({ ...context, masters, log: silent }, clock, stop.signal);
+  onTestFinished(() => {
+    stop.abort();
+    return loop;
+  });
+  return async (): Promise<number> => {
+    const before = masters.submitted.length;
+    clock.advance(await clock.untilSleeping());
+    const leadMs = await clock.untilSleeping();
+    expect(masters.submitted).toHaveLength(before);
+    clock.advance(leadMs);
+    await clock.untilSleeping();
+    return clock.now();
+  };
+};
+
+test('B8: a Vault without tasks notices that it was rolled back to before its last report', async () => {
+  const older = await copied();
+  const untilMidnight = reporting();
+  await revokes('ann');
+  expect(await rollbackRefusal(older)).toBeUndefined();
+  await untilMidnight();
+  expect(await rollbackRefusal(older)).toMatchObject({ code: 'JournalBehind' });
+  expect(await rollbackRefusal(context)).toBeUndefined();
+});
+
+test('B4, B8: reports leave at fixed times with a new head, whether or not somebody has revoked', async () => {
+  const untilMidnight = reporting();
+  const times = [await untilMidnight(), await untilMidnight()];
+  await revokes('ann');
+  times.push(await untilMidnight());
+  expect(times).toEqual([DAY_MS, 2 * DAY_MS, 3 * DAY_MS]);
+  const heads = masters.submitted.flatMap((sent) => (sent.type === 'vault.journal' ? sent.statement.journal : []));
+  expect(heads.map(({ sequence }) => sequence - heads[0]!.sequence)).toEqual([0n, 1n, 2n]);
+  expect(new Set([...heads, await store.journal()].map(({ head }) => head)).size).toBe(4);
+});
+
+test('B8: a Vault sends no report to a group of version 10', async () => {
+  const { world } = masters;
+  world.state = world.state.put('meta', '', { ...world.state.must('meta'), protocolVersion: 10 });
+  await reporting()();
+  expect(masters.submitted).toEqual([]);
 });
 
 const showForeignHead = (sequence: bigint): void => {

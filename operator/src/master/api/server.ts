@@ -25,6 +25,7 @@ const fromEnterprises: ReadonlySet<Command['type']> = new Set([
   'agent.appoint',
   'vault.answer',
   'vault.return',
+  'vault.journal',
   'enclave.ready',
   'slice.release',
   'vault.dividends',
