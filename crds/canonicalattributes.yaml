@@ -128,8 +128,9 @@ spec:
                       enum:
                         - email
                         - phone
+                        - hash
                         - code
-                      description: E-mail address, phone number, or a code that partners share.
+                      description: E-mail address, phone number, a hash or UUID in any spelling, or a code as it is written.
                     normalization:
                       description: Rules of its spelling; uid2 if absent.
                       type: string

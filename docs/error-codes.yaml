@@ -1041,6 +1041,11 @@ topics:
       IdentifierShared:
         cause: More than 100 subjects of a file have [one identifier](guides/matching.md#import-them).
         fix: If it stands for nobody, list it in `mapping.missing`.
+      IdentifiersDiffer:
+        cause: |-
+          Two files hold different kinds of identifier, or [spell one by different rules](guides/matching.md#test-your-hashes).
+          A join would miss people.
+        fix: Follow the message. It has the setting that matches them, or says how to export the file again.
       TimeZoneUnknown:
         cause: There is no such time zone.
         fix: Write it like `--time-zone America/New_York` or `--time-zone=-05:00`.

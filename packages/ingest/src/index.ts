@@ -54,7 +54,11 @@ export {
   normalizeSubject,
 } from './subject-names.ts';
 export { textRows } from './formats/text-rows.ts';
-export { readIdentifier } from './identifiers.ts';
+export { digestOf, hexOf, isSha256, normalFormOf, readIdentifier, type IdentifierReading } from './identifiers.ts';
+export { hashingRules, type HashingRule } from './hashing-rules.ts';
+export { hashesIn, hashingOf, TEST_VALUES, type Hashing, type TestedKind } from './hashing-test.ts';
+export { callingCodes, isNationalNumber } from './phone-numbers.ts';
+export { identifierDoubts, identifierFormatOf, identifierFormOf } from './guess/identifier.ts';
 export { HeaderError, ImportError, RowError } from './import-error.ts';
 export { ADVISE_MAPPING, importNote, type ImportNote } from './import-note.ts';
 export { LOGGED, ownerOnly, prefixed, saySentence, sentence, type Progress, type Sentence } from './progress.ts';

@@ -151,6 +151,21 @@ export const readPhoneNumber = (text: string, countryCode: number | undefined): 
   // "+34 (0)91" shows a trunk zero, although Spain has none.
   (text.includes('(0)') ? read(digitsOf(text.replace('(0)', '')), countryCode) : undefined);
 
+const MEXICO = 52;
+/**
+ * Reads a Mexican mobile number with a 1 after its calling code. Nobody dials that digit since 2019, but WhatsApp
+ * still writes it. Undefined for any number that `readPhoneNumber` reads.
+ */
+export const readMexicanMobile = (text: string, countryCode: number | undefined): string | undefined => {
+  if (!text.includes('52')) return undefined;
+  const national = /^(?:\+|00)?521(\d{10})$/.exec(digitsOf(text))?.[1];
+  if (national === undefined || readPhoneNumber(text, countryCode) !== undefined) return undefined;
+  return readInternational(`${MEXICO}${national}`);
+};
+
+/** The calling codes of all countries. */
+export const callingCodes = (): number[] => [...tables().plans.keys()].map(Number);
+
 /** Checks whether a text looks like a phone number without its calling code. */
 export const isNationalNumber = (text: string): boolean => {
   const digits = digitsOf(text);

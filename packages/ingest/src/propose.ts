@@ -16,7 +16,6 @@ import type { Habits } from './guess/readings.ts';
 import type { MappedAttribute, MappingPreset } from './guess/settings.ts';
 import {
   hasDays,
-  identifierQuestions,
   mayHold,
   presentCells,
   proposeIdentifier,
@@ -242,14 +241,18 @@ const proposeIdentifiers = (
   preset: MappingPreset,
 ): ProposedEntries => {
   const candidates = subject.column ? [...unused, subject.column] : unused;
-  const entries = attributes
+  const proposals = attributes
     .filter((attribute) => !presetEntry(preset, attribute))
     .flatMap((attribute) => proposeIdentifier(attribute, candidates) ?? []);
+  const entries = proposals.map(({ entry }) => entry);
+  const guesses = proposals.flatMap(({ entry, doubts }) =>
+    doubts.map(({ code, text }) => columnQuestion(code, entry.column, `${text}.`)),
+  );
   const onlyByMapping = entries.filter(({ attribute, column }) => {
     const fullName = attributes.find(({ field }) => field === attribute)?.name ?? attribute;
     return ![attribute, fullName].some(columnFinder([{ name: column }]));
   });
-  return { entries, questions: [...onlyByMapping.map(storingQuestion), ...entries.flatMap(identifierQuestions)] };
+  return { entries, questions: [...onlyByMapping.map(storingQuestion), ...guesses] };
 };
 
 const ENDS_IN_UTC = new RegExp(offsetPatterns(undefined).utc!);

@@ -1,10 +1,11 @@
 /** Proposes how the cells of one column are read: a format of numbers or dates, or a hash. */
-import { identifierName, type IdentifierForm } from '@scs/protocol/catalogue';
+import { identifierName } from '@scs/protocol/catalogue';
 import { noteOf, type Note } from '@scs/protocol/core';
 import type { ImportAttribute } from './attributes.ts';
 import { cellReader } from './cells.ts';
 import { wordsOf } from './column-names.ts';
 import { hasFractions, readingOf, type FileColumn } from './fields.ts';
+import { asWrittenDoubts, identifierDoubts, identifierFormatOf } from './guess/identifier.ts';
 import { missingCodeNotes } from './guess/missing-codes.ts';
 import { isPresent, type Profile } from './guess/profile.ts';
 import {
@@ -17,8 +18,6 @@ import {
   type WrittenColumn,
 } from './guess/readings.ts';
 import { toYamlFlow, type MappedAttribute } from './guess/settings.ts';
-import { readIdentifier } from './identifiers.ts';
-import { isNationalNumber } from './phone-numbers.ts';
 import { isAmount, isFlag, type CellFormat } from './spelling.ts';
 
 export interface SampledColumn extends FileColumn {
@@ -153,43 +152,22 @@ export const proposeReading = (attribute: ImportAttribute, column: SampledColumn
   return { spelling, doubts: [noteOf('reading-unsure', `can also be read ${otherWay}; check which is right`)] };
 };
 
-type IdentifierFormat = Pick<MappedAttribute, 'hashed' | 'countryCode'>;
-
-/** Returns the first format that reads most cells: hashes, plain values, or national numbers. */
-const identifierFormatOf = (identifier: IdentifierForm, cells: readonly string[]): IdentifierFormat | undefined => {
-  const hashed = identifier.kind === 'code' ? 'exact' : (identifier.normalization ?? 'uid2');
-  const formats: IdentifierFormat[] = [{ hashed }, {}];
-  if (identifier.kind === 'phone') formats.push({ countryCode: 1 });
-  const reads = (format: IdentifierFormat, cell: string): boolean =>
-    typeof readIdentifier(cell, { ...format, identifier }) === 'string' ||
-    (format.countryCode !== undefined && isNationalNumber(cell));
-  return formats.find((format) => 2 * cells.filter((cell) => reads(format, cell)).length > cells.length);
-};
-
 /** Maps an identifier to a column that has its name. That column may name the subject too. */
 export const proposeIdentifier = (
   { name, field, identifier }: ImportAttribute,
   columns: readonly SampledColumn[],
-): MappedAttribute | undefined => {
+): { readonly entry: MappedAttribute; readonly doubts: readonly Note[] } | undefined => {
   if (!identifier) return undefined;
   const wanted = wordsOf(identifierName(name)).join('');
   for (const column of columns) {
     if (!column.words.join('').includes(wanted)) continue;
-    const format = identifierFormatOf(identifier, presentCells(column));
-    if (format) return { attribute: field ?? name, column: column.name, ...format, values: [] };
+    const cells = presentCells(column);
+    const format = identifierFormatOf(identifier, cells);
+    if (!format) continue;
+    return {
+      entry: { attribute: field ?? name, column: column.name, ...format, values: [] },
+      doubts: [...identifierDoubts(format), ...asWrittenDoubts(identifier, format, cells)],
+    };
   }
   return undefined;
-};
-
-/** Asks about the settings that `proposeIdentifier` can only guess. */
-export const identifierQuestions = ({ column, countryCode, hashed }: MappedAttribute): Note[] => {
-  if (countryCode !== undefined) {
-    const text = `Column ${column} has numbers without a calling code. Is countryCode 1 theirs?`;
-    return [noteOf('calling-code-guessed', text, { columns: [column] })];
-  }
-  if (hashed !== undefined) {
-    const text = `Column ${column} has hashes. Were they made by the rules "${hashed}", without a salt?`;
-    return [noteOf('hash-rules-guessed', text, { columns: [column] })];
-  }
-  return [];
 };

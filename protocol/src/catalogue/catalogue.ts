@@ -79,7 +79,8 @@ export const Domain = z.strictObject({
   joins: z.array(tableName).min(1).max(32).exactOptional(),
   description: z.string().max(500),
 });
-export const identifierKinds = ['email', 'phone', 'code'] as const;
+/** A `code` is compared as written. A `hash` is a code whose hashes and UUIDs have one form, however they are spelled. */
+export const identifierKinds = ['email', 'phone', 'hash', 'code'] as const;
 /** The published rules by which an address or a number is spelled before it is hashed. */
 export const normalizations = ['uid2', 'google', 'meta'] as const;
 export const IdentifierForm = z.strictObject({

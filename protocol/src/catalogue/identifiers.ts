@@ -93,7 +93,8 @@ export const identifierProblems = function* (catalogue: Catalogue, attribute: Ca
     return;
   }
   if (!identifier) yield { problem: 'say what it is, as in identifier: { kind: email }' };
-  if (identifier?.kind === 'code' && identifier.normalization) yield { problem: 'a code has no normalization' };
+  if (identifier?.normalization && (identifier.kind === 'code' || identifier.kind === 'hash'))
+    yield { problem: `a ${identifier.kind} has no normalization` };
   if (directlyQueryable) yield { problem: 'an identifier is never directly queryable' };
   yield* nameClashes(catalogue, attribute);
   yield* approvalProblems(catalogue, attribute);

@@ -12,6 +12,7 @@ export {
   fullName,
   groupNames,
   IdentifierForm,
+  identifierKinds,
   isServed,
   lineageOf,
   MAX_DOMAINS,

@@ -345,7 +345,9 @@ export const CanonicalAttributeSpec = z.object({
   formerTables: z.array(attributeName).max(200).optional().describe('For type identifier: domains that had it.'),
   identifier: z
     .object({
-      kind: z.enum(identifierKinds).describe('E-mail address, phone number, or a code that partners share.'),
+      kind: z
+        .enum(identifierKinds)
+        .describe('E-mail address, phone number, a hash or UUID in any spelling, or a code as it is written.'),
       normalization: z.enum(normalizations).optional().describe('Rules of its spelling; uid2 if absent.'),
     })
     .optional()

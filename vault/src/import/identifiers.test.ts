@@ -21,6 +21,7 @@ const FORMS = {
   phone: { kind: 'phone' },
   meta_phone: { kind: 'phone', normalization: 'meta' },
   card: { kind: 'code' },
+  device: { kind: 'hash' },
 } satisfies Record<string, IdentifierForm>;
 type Name = keyof typeof FORMS;
 type How = Pick<NonNullable<Given['attributes']>[number], 'hashed' | 'countryCode'>;
@@ -78,6 +79,7 @@ const byScript = (name: Name, cells: readonly string[], how?: How) => {
 
 const JANE = 'janesaoirse@gmail.com';
 const NUMBER = '+6512345678';
+const UUID = '6d92078a-8246-4ba4-ae5b-76104861e7dc';
 test.each<[Name, How, Record<string, string | null>]>([
   [
     'email',
@@ -118,6 +120,24 @@ test.each<[Name, How, Record<string, string | null>]>([
   ['phone', { hashed: 'google' }, { [sha256(NUMBER)]: NUMBER }],
   ['card', {}, { '="0045"': '0045', aB7: 'aB7', 'a+b': 'a+b', '0': null, UNKNOWN: null }],
   ['card', { hashed: 'exact' }, { [sha256('aB7')]: 'aB7' }],
+  ['card', {}, { [UUID.toUpperCase()]: UUID.toUpperCase(), [sha256('aB7')]: sha256('aB7') }],
+  [
+    'device',
+    {},
+    {
+      [UUID]: UUID,
+      [UUID.toUpperCase()]: UUID,
+      [`{${UUID}}`]: UUID,
+      [UUID.replaceAll('-', '')]: UUID,
+      [sha256(UUID).toUpperCase()]: UUID,
+      [hash('sha256', UUID, 'base64url')]: UUID,
+      [hash('sha1', 'a', 'base64')]: hash('sha1', 'a'),
+      aB7: 'aB7',
+      '00000000-0000-0000-0000-000000000000': null,
+      [hash('md5', '')]: null,
+    },
+  ],
+  ['phone', {}, { '+52 1 55 2000 0001': '+525520000001', '5215520000001': '+525520000001' }],
 ])('%s %j: %j', async (name, how, normalForms) => {
   const cells = Object.keys(normalForms);
   const digests = Object.values(normalForms).map(digestOf);
@@ -205,6 +225,15 @@ if (LONG_RUN)
     const result = await deliver(['4155550132.0', '555-0132', '0044 7700 900123', '415 555 0199'], { countryCode: 1 });
     expect(result).toMatchObject({ rows: 1n + replaced, duplicates: 3n - replaced, replaced });
   });
+
+test('a Mexican number that was stored without an identifier repeats its record', async () => {
+  const deliver = async (cells: readonly string[]) => {
+    const file = await csvOf(['who,k,id', ...cells.map((cell, k) => `mexico,${k},${cell}`)].join('\n'));
+    return importRecords(store, DOMAIN, file, () => undefined, { mapping: mappingOf('phone', {}, { key: 'k' }) });
+  };
+  await deliver(['']);
+  expect(await deliver(['+5215520000001', '+5215520000001'])).toMatchObject({ rows: 1n, duplicates: 1n });
+});
 
 test('a check proposes the column that names the subject as identifier too, and asks about hashes', async () => {
   const lines: string[] = [];

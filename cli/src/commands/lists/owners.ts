@@ -9,6 +9,7 @@ import { common, listed, under, type ListedCommand } from '../../shell/listed-co
 const agent = () => import('../enterprise/agent.ts');
 const tableCheck = () => import('../enterprise/import.ts');
 const joining = () => import('../group/joining.ts');
+const tableHashing = () => import('../group/table-hashing.ts');
 const tableNew = () => import('../group/table-new.ts');
 const vault = () => import('../enterprise/vault.ts');
 const vaultAcceptKey = () => import('../enterprise/vault-accept-key.ts');
@@ -28,6 +29,7 @@ export const forOwners: readonly ListedCommand[] = [
   common('join', joining, 'join a group by its invitation, or apply with your own keys'),
   common('table new', tableNew, 'describe a table from a file, and say what would be public'),
   listed('table check', tableCheck, 'propose a mapping for a file, and show what a Vault would store of it'),
+  listed('table hashing', tableHashing, 'compare how two owners hash addresses, on made-up ones'),
   common('vault new', vaultNew, 'print the manifest of a Vault for a table'),
   common('vault import', vault, 'load a file of records or consents into a Vault'),
   common('vault requests', vaultRequests, 'show the statements that wait for your approval'),

@@ -11,6 +11,7 @@ import {
   columnPeriods,
   FieldDefinition,
   IdentifierDefinition,
+  identifierKinds,
   type DerivationRule,
   type IdentifierForm,
 } from '@scs/protocol/catalogue';
@@ -75,7 +76,7 @@ const measureOf = (item: Item): object => {
 };
 
 const identifierFormOf = (kind: Item, settings: Settings): IdentifierForm => ({
-  kind: wordOf(kind, 'identifier', ['email', 'phone', 'code']),
+  kind: wordOf(kind, 'identifier', identifierKinds),
   ...optional(settings, 'normalization', (item) => wordOf(item, 'normalization', ['uid2', 'google', 'meta'])),
 });
 

@@ -5,7 +5,7 @@
  */
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import {
-  formerIdentifier,
+  formerIdentifiers,
   MAX_SHARING_SUBJECTS,
   placeholderDigests,
   readIdentifier,
@@ -21,8 +21,7 @@ import { asText, cellOf, readField, regexMatchSql, type FieldReader } from './co
 
 /**
  * The temporary table of each identifier's distinct cells. `written` is the cell, and `says` tells what was expected if
- * the cell is invalid. `former` is the digest that a stored record of release 4 has. It is NULL if that equals
- * `digest`, and empty if such a record has none.
+ * the cell is invalid. `former` has the digests of `formerIdentifiers`, with a comma between them.
  */
 const DIGESTS = 'digests';
 const CELLS_PER_PAGE = 50_000;
@@ -36,6 +35,13 @@ interface FastPath {
 }
 
 const fastPathOf = ({ identifier, hashed }: IdentifierReading): FastPath => {
+  if (identifier.kind === 'hash' && !hashed) {
+    const isUuid = `${regexMatchSql('written', '[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}')} AND written[:8] <> '00000000'`;
+    return {
+      isNormal: `${regexMatchSql('written', '[0-9a-fA-F]{64}')} OR (${isUuid})`,
+      hex: 'if(strlen(written) = 64, written, sha256(lower(written)))',
+    };
+  }
   if (hashed)
     return { isNormal: `strlen(written) = 64 AND ${regexMatchSql('written', '[0-9a-fA-F]+')}`, hex: 'written' };
   if (identifier.kind === 'code')
@@ -63,8 +69,7 @@ const readDoubtful = async (sql: Sql, name: string, reading: IdentifierReading):
       const tidy = normalizeName(written);
       const outcome = readIdentifier(tidy, reading);
       if (outcome === null || typeof outcome === 'string') {
-        const former = reading.hashed ? outcome : formerIdentifier(tidy, reading);
-        return [written, outcome, null, former === outcome ? null : (former ?? '')];
+        return [written, outcome, null, formerIdentifiers(tidy, reading, outcome)?.join() ?? null];
       }
       expectations.add(outcome.says);
       return [written, null, outcome.says];
@@ -86,7 +91,7 @@ export interface IdentifierInput {
 export interface DigestReader extends FieldReader {
   /** Brings the digests beside the cells. */
   readonly join: string;
-  /** The SQL expression of the digest in release 4's stored records. Undefined if it differs for no cell. */
+  /** The SQL expression of the list of `formerIdentifiers`. Undefined if they differ for no cell. */
   readonly former: string | undefined;
 }
 
@@ -132,7 +137,9 @@ const digestReader = (
   const former = quoteIdentifier(`was/${name}`);
   return {
     value: digest,
-    former: hasFormer ? `if(${former} IS NULL, ${digest}, try_cast(${former} AS UUID))` : undefined,
+    former: hasFormer
+      ? `if(${former} IS NULL, [${digest}, ${digest}], try_cast(string_split(${former}, ',') AS UUID[]))`
+      : undefined,
     checks: [
       ...readField({ ...field, kind: 'string' }, type).checks,
       ...expectations.map((text) => ({

@@ -43,6 +43,7 @@ export {
 } from './links/row-numbers.ts';
 export { MAX_REPORTED_ATTRIBUTES, type LocalCount } from './local-counts.ts';
 export { isPlainPhoneSql, needsNormalizingSql, normalizeNameSql } from './name-sql.ts';
+export { distinctCells, type DistinctCells } from './preview/distinct-cells.ts';
 export { dryRunConsents, dryRunRecords, recordsSql, type DryRun, type RecordCheck } from './preview/dry-run.ts';
 export { proposeMapping } from './preview/proposal.ts';
 export { Sample, withSettings, type Profiled } from './preview/sample.ts';

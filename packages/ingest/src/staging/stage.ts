@@ -61,7 +61,7 @@ export interface StagedFile {
   readonly losses: readonly RejectedRows[];
   /** The rows that are left out, because their subject is a phone number that can't exist. */
   readonly impossible?: UnmatchedCount;
-  /** The identifiers for which some cell has another digest in the stored records of release 4. See `formerColumn`. */
+  /** The identifiers for which some cell has another digest in older stored records. See `formerColumn`. */
   readonly reread: readonly string[];
   readonly unread: readonly string[];
   readonly notes: readonly ImportNote[];

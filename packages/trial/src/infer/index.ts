@@ -10,6 +10,7 @@ import { Mentions } from '../names/mentions.ts';
 import { columnNeed } from '../files/needed-columns.ts';
 import { inFile } from '../files/scratch.ts';
 import { columnCalled, headingsOf, layoutNotes, tableColumns, type TableColumn } from '../names/headings.ts';
+import { inferIdentifier } from './identifier.ts';
 import { inferTable, type InferenceOptions, type InferredTable, type RowSource, type TableFiles } from './table.ts';
 
 export type { InferenceOptions, InferredTable, TableFiles };
@@ -77,7 +78,10 @@ export const inferTables = async (
   checkNamedColumns(tables, columns, options);
   const inferred: InferredTable[] = [];
   const isAsked = columnNeed(columns, options.mentions ?? new Mentions());
-  for (const table of tables) inferred.push(await inferTable(withFileErrors(sql, table), table, options, isAsked));
+  const queried = tables.map((table) => ({ ...table, sql: withFileErrors(sql, table) }));
+  const { identifier: name, isProposal = false } = options;
+  const identifier = name === undefined ? undefined : await inferIdentifier(queried, name, isProposal);
+  for (const table of queried) inferred.push(await inferTable(table.sql, { ...table, identifier }, options, isAsked));
   if (inferred[0] && inferred.every(isBare)) {
     const paths = tables[0]!.files.map(({ path }) => path).join(' and ');
     throw new ScsError(

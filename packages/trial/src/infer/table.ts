@@ -3,7 +3,7 @@
  * definition and each file's mapping. A trial uses these at once. A proposal (`table new`) becomes
  * public and also binds later rows, so it assumes less.
  */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { prefixedNote, type Note } from '@scs/protocol/core';
 import { parseWithSchema, ScsError } from '@scs/client/core';
 import { examplesOf, INSTANT_TYPE, isPresent, problemOf, rowsOf, sqlNameOf, type Habits } from '@scs/ingest';
 import { groupNames, type ColumnDefinition, type TableDefinition } from '@scs/protocol/catalogue';
@@ -13,7 +13,7 @@ import { columnCalled, tableColumns, type TableColumn } from '../names/headings.
 import type { Mentions } from '../names/mentions.ts';
 import { inferColumn } from './column.ts';
 import { asDeclared } from './declared.ts';
-import { identifierKind, identifierSpelling } from './identifier.ts';
+import type { InferredIdentifier } from './identifier.ts';
 import type { DescribedColumn, Evidence, InferredColumn } from './inferred-column.ts';
 import { columnNotes, neverNullNote, proposalNotes, sampleNote, unnamedRowsNote, unreadableNote } from './notes.ts';
 import { personalByContent, personalByHeading } from './personal.ts';
@@ -22,8 +22,6 @@ import { proposedRowLimit } from './row-limit.ts';
 
 const DEFAULT_MINIMUM_PEOPLE = 10;
 const SUBJECT_AS_KEY = 'subject_as_key';
-/** So many values of each file show how it spells an identifier. */
-const IDENTIFIER_EXAMPLES = 100;
 
 export type RowSource = Pick<Sql, 'rows'>;
 export interface TableFiles {
@@ -34,6 +32,8 @@ export interface TableFiles {
   readonly withoutPeople?: boolean;
   /** The columns of its key and links, which every statement needs. */
   readonly keys?: readonly string[];
+  /** The identifier that `--identifier` names, as all tables have it. */
+  readonly identifier?: InferredIdentifier | undefined;
   /** Gives the columns of keys and links the type that these need. */
   readonly retyped?: (name: string, inferred: InferredColumn) => InferredColumn;
 }
@@ -95,21 +95,13 @@ const evidenceOf = (
   return { ...column, ...profile, name, written, minimumPeople, isProposal, isWanted };
 };
 
-const asIdentifier = ({ name, written, values }: Evidence): Omit<DescribedColumn, keyof Evidence> => {
-  const valuesByFile = written.map((_, file) =>
-    values
-      .filter(({ rowsByFile }) => rowsByFile[file])
-      .slice(-IDENTIFIER_EXAMPLES)
-      .map(({ value }) => value),
-  );
-  const kind = identifierKind(name, valuesByFile.flat());
-  const spellings = written.map(({ given, cells }, file) =>
-    given.hashed ? {} : identifierSpelling(kind, [...cells, ...valuesByFile[file]!]),
-  );
-  const notes = spellings.some(({ hashed }) => hashed)
-    ? [noteOf('read-as-hashes', 'is read as hashes by the rules of UID2')]
-    : [];
-  return { identifier: { name, form: { kind } }, spellings, notes };
+const asIdentifier = ({ name }: Evidence, { files, identifier }: TableFiles): Omit<DescribedColumn, keyof Evidence> => {
+  const readings = files.map((file) => identifier!.readings.get(file));
+  return {
+    identifier: { name, form: identifier!.form },
+    spellings: readings.map((reading) => reading?.spelling ?? {}),
+    notes: files.flatMap(({ path }, i) => readings[i]?.doubts.map((doubt) => prefixedNote(`of ${path} `, doubt)) ?? []),
+  };
 };
 
 /**
@@ -142,7 +134,7 @@ const describeColumns = (
   const columnOptions = mayListAllValues ? { ...options, minimumPeople: 1 } : options;
   return columns.map((column) => {
     const evidence = evidenceOf(column, table.files, habits, columnOptions);
-    const inferred = column === identifier ? asIdentifier(evidence) : inferType(evidence, table);
+    const inferred = column === identifier ? asIdentifier(evidence, table) : inferType(evidence, table);
     return { ...evidence, ...inferred };
   });
 };

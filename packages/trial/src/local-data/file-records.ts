@@ -6,6 +6,7 @@
  *   settings.ts      each file gets its part of the user's mappings
  *   ../links/        the tables and mappings, from the files; or described.ts, from a catalogue
  *   import-vault.ts  a Vault's staging checks every cell, and the executor gets the records
+ *   other-rules.ts   stops if the Vaults' files hash an identifier by different rules
  */
 import { tryChanges, type Catalogue } from '@scs/protocol/catalogue';
 import { distinctNotes, mention, msg, noteOf, type Note } from '@scs/protocol/core';
@@ -24,6 +25,7 @@ import type { ReadOptions } from '../files/settings.ts';
 import { withNotes } from '../files/sites.ts';
 import { importVault, type ImportedVault, type ReadFile } from './import-vault.ts';
 import { otherHeadingsOf } from './other-headings.ts';
+import { identifierSides, otherRulesNotes } from './other-rules.ts';
 import { withUnshared } from './unshared.ts';
 
 export interface FileOptions extends ReadOptions {
@@ -147,11 +149,13 @@ export const recordsFor = async (mentions: Mentions, options: FileOptions): Prom
   const data = await openData(scratch, options.data, { ...options, mentions, connections: closing });
   const explained = (cause: unknown): Promise<never> => Promise.reject(withNotes(cause, data.notes));
   const loaded = await mappedFiles(scratch, data, mentions, options).catch(explained);
+  const sides = await identifierSides(scratch.sql, loaded.catalogue, loaded.files).catch(explained);
   const imported = await importVaults(scratch, loaded, options, closing).catch(explained);
 
   const files = imported.flatMap((vault) => vault.files);
   const stored = imported.flatMap((vault) => vault.stored);
-  const notes = imported.flatMap((vault) => vault.notes);
+  const missedMatches = await otherRulesNotes(scratch.sql, sides, stored, !options.catalogue);
+  const notes = [...imported.flatMap((vault) => vault.notes), ...missedMatches];
   const snapshots = new Map(imported.map(({ vault, snapshot }) => [vault, snapshot]));
   const vaults = imported.map(({ vault, tables, people }) => ({ vault, tables, people }));
   const declared = options.catalogue && (await declaredMatchRates(scratch.sql, options.catalogue, stored));

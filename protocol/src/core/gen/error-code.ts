@@ -255,6 +255,7 @@ export type ErrorCode =
   | 'HostNotPermitted'
   | 'HostRefused'
   | 'IdentifierShared'
+  | 'IdentifiersDiffer'
   | 'ImageForeign'
   | 'ImageInvalid'
   | 'ImageUnavailable'

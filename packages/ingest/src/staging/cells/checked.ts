@@ -19,7 +19,7 @@ import { notNullChecks } from './not-null.ts';
 import { currencyRemark, type Remark } from './remarks.ts';
 
 // Besides its value, a field may have these columns: the cell as written, the cell where storing it loses precision,
-// and an identifier's digest as the stored records of release 4 have it.
+// and an identifier's digests as older stored records have them.
 export const originalColumn = (field: string): string => quoteIdentifier(`written/${field}`);
 export const preciseColumn = (field: string): string => quoteIdentifier(`precise/${field}`);
 export const formerColumn = (field: string): string => quoteIdentifier(`former/${field}`);
