@@ -7,7 +7,14 @@ import { passwordIn } from './password.ts';
 const ENV = { PGHOST: 'usual', PGUSER: 'ann' };
 
 test.each([
-  ['postgresql://bob@db:6543/clinic', { host: 'db', port: 6543, user: 'bob', database: 'clinic', sslMode: 'prefer' }],
+  [
+    'postgresql://bob@db:6543/clinic',
+    { host: 'db', port: 6543, user: 'bob', database: 'clinic', sslMode: 'verify-full' },
+  ],
+  ['postgresql://db/x?sslmode=prefer', { sslMode: 'prefer' }],
+  ['postgresql://localhost/x', { sslMode: 'prefer' }],
+  ['postgresql://localhost.example/x', { sslMode: 'verify-full' }],
+  ['postgresql://127.0.0.1.example/x', { sslMode: 'verify-full' }],
   ['postgres:///', { host: 'usual', port: 5432, user: 'ann', database: 'ann' }],
   ['postgresql+psycopg://a%40b@[::1]/my%20db', { host: '::1', user: 'a@b', database: 'my db' }],
   ['jdbc:postgresql:///x?host=/run/pg&sslmode=require', { host: '/run/pg', sslMode: 'require' }],
@@ -15,7 +22,7 @@ test.each([
   ['postgres://%2Frun%2Fpg/x', { host: '/run/pg' }],
   ['postgresql://a@ep.example/x?sslmode=require&channel_binding=require&options=endpoint%3Dep', { sslMode: 'require' }],
   ['postgres://postgres.ref@pool.example:6543/x?pgbouncer=true&connection_limit=1', { user: 'postgres.ref' }],
-  ['postgres://db/x?target_session_attrs=any&gssencmode=disable&keepalives=1', { sslMode: 'prefer' }],
+  ['postgres://db/x?target_session_attrs=any&gssencmode=disable&keepalives=1', { sslMode: 'verify-full' }],
   ['jdbc:postgresql://db/x?ssl=true&currentSchema=shop&user=bob', { sslMode: 'verify-full', user: 'bob' }],
   ['jdbc:postgresql://db/x?ssl=true&sslmode=require', { sslMode: 'require' }],
   ['postgres://db/x?ssl=true', { sslMode: 'require' }],

@@ -1,6 +1,6 @@
 /**
- * Reads a PostgreSQL URL as libpq does. The URL may hold a password anywhere, so no message quotes
- * it.
+ * Reads a PostgreSQL URL as libpq does, but for the default of `sslmode`. The URL may hold a password anywhere, so no
+ * message quotes it.
  */
 import { existsSync } from 'node:fs';
 import { userInfo } from 'node:os';
@@ -70,11 +70,16 @@ const partsOf = (url: string): (readonly [string, string])[] => {
   }
 };
 
-const sslModeOf = (url: string, parameter: Address['parameter']): Address['sslMode'] => {
+/** Whether no network lies between the plugin and this host. */
+export const isLocalHost = (host: string): boolean => /^(\/.*|localhost|127\.[\d.]+|::1)$/.test(host);
+
+const sslModeOf = (url: string, host: string, parameter: Address['parameter']): Address['sslMode'] => {
   // JDBC's ssl=true checks the certificate and its name, and libpq's does not.
   const isStrictJdbc = JDBC_WITH_SSL.test(url) && !url.includes('sslmode=');
   if (isStrictJdbc || parameter('sslrootcert') === 'system') return 'verify-full';
-  const defaultMode = parameter('requiressl') === '1' ? 'require' : 'prefer';
+  // With libpq's default, anybody on the way could pass for the server, and take the password.
+  const safeMode = isLocalHost(host) ? 'prefer' : 'verify-full';
+  const defaultMode = parameter('requiressl') === '1' ? 'require' : safeMode;
   const mode = SSL_MODES.find((known) => known === parameter('sslmode')) ?? defaultMode;
   if (parameter('sslnegotiation') === 'direct' && !/^(require|verify)/.test(mode))
     throw new UsageError('sslnegotiation=direct needs sslmode=require, verify-ca or verify-full.');
@@ -87,11 +92,11 @@ const defaultHost = (port: number): string =>
 /** Throws UsageError. */
 export const addressOf = (url: string, env = process.env): Address => {
   const parameter = parametersOf(partsOf(url), env);
-  const sslMode = sslModeOf(url, parameter);
   const port = Number(parameter('port') ?? 5432);
   if (!Number.isInteger(port) || port < 1 || port > 65_535) throw new UsageError(FORM);
   const user = parameter('user') ?? userInfo().username;
   const host = parameter('host')?.replace(BRACKETED_IPV6, '$1') ?? defaultHost(port);
+  const sslMode = sslModeOf(url, host, parameter);
   return { host, port, database: parameter('dbname') ?? user, user, sslMode, parameter };
 };
 

@@ -86,6 +86,11 @@ const connectAskingForPassword = async (address: Address, signal: AbortSignal): 
   }
 };
 
+const tlsAdvice = ({ parameter, sslMode }: Address): string =>
+  parameter('sslmode') === undefined && sslMode === 'verify-full'
+    ? "No password was sent. Add ?sslrootcert=FILE with the server's authority to the URL, or ?sslmode=prefer if you trust the whole network."
+    : 'Check sslmode and sslrootcert in the URL.';
+
 const asScsError = (address: Address, cause: unknown): unknown => {
   if (cause instanceof ScsError || !(cause instanceof Error)) return cause;
   const server = serverOf(address);
@@ -93,10 +98,7 @@ const asScsError = (address: Address, cause: unknown): unknown => {
   const why = printable(cause.message || String('code' in cause && cause.code));
   if ('severity' in cause) return new ScsError('DatabaseRefused', `${server} says: ${why}.`);
   if (TLS_FAILURE.test(why))
-    return new ScsError(
-      'DatabaseRefused',
-      `TLS with ${server} failed: ${why}. Check sslmode and sslrootcert in the URL.`,
-    );
+    return new ScsError('DatabaseRefused', `TLS with ${server} failed: ${why}. ${tlsAdvice(address)}`);
   return new ScsError('SourceUnavailable', `${server} does not answer (${why}). Check its host and port.`);
 };
 

@@ -1,5 +1,6 @@
 /** Says what a Vault's owner must do beside copying the sources into the manifest. */
 import type { PostgresSource } from '@scs/protocol/resources';
+import { isLocalHost } from './address.ts';
 
 export const sourceAdvice = ({ host, secret, sslMode }: PostgresSource): string[] => [
   "The Vault needs a role that only reads. Save its password in a file `password`, and run in the Vault's namespace:",
@@ -12,9 +13,7 @@ export const sourceAdvice = ({ host, secret, sslMode }: PostgresSource): string[
     ? ["With sslMode: require, the Vault checks the server's certificate only if you add --from-file=ca.crt."]
     : []),
   ...(sslMode === 'disable' ? ['With sslMode: disable, the rows travel unencrypted.'] : []),
-  ...(/^(localhost|127\.[\d.]+|::1)$/.test(host)
-    ? [`Replace the host ${host} by one that the Vault's pod can reach.`]
-    : []),
+  ...(isLocalHost(host) ? [`Replace the host ${host} by one that the Vault's pod can reach.`] : []),
   'A Vault has only the settings above: no client certificate, revocation list, require_auth or limit on TLS versions.',
   'Without a schedule, the Vault reads a source only when it starts or the source changes.',
 ];

@@ -15,7 +15,7 @@ const optionsOf = (files: Record<string, string>, query: string, mode = 0o600) =
   using home = written(Object.fromEntries(inHome));
   vi.stubEnv('HOME', home.path);
   for (const [name] of inHome) chmodSync(join(home.path, name), mode);
-  return tlsOf(addressOf(`postgres://ann@db/x?${query.replaceAll('~', join(home.path, '.postgresql'))}`, {}));
+  return tlsOf(addressOf(`postgres://ann@localhost/x?${query.replaceAll('~', join(home.path, '.postgresql'))}`, {}));
 };
 
 test.each<[Record<string, string>, string, object]>([
@@ -33,7 +33,7 @@ test.each<[Record<string, string>, string, object]>([
     { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.3' },
   ],
 ])('the files %j with %j', (files, query, options) =>
-  expect(optionsOf(files, query)).toEqual({ host: 'db', rejectUnauthorized: false, ...options }),
+  expect(optionsOf(files, query)).toEqual({ host: 'localhost', rejectUnauthorized: false, ...options }),
 );
 
 test('a key that anybody may read is refused', () =>
