@@ -4,7 +4,7 @@ genesis: ""
 # Namespaces whose Tasks the masters of this cluster serve: at least one, unless a seat is in another cluster. They must exist; masters have rights on Tasks and result ConfigMaps there, and nowhere else. An enterprise's namespace is refused.
 # @schema {type: array, uniqueItems: true, maxItems: 200, items: {type: string, pattern: "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$"}}
 submitterNamespaces: []
-# Who else may read the group's genesis, members, tables, proposals and settlements, as RBAC subjects such as `{kind: Group, name: analysts}`. The users in the genesis and in admission.presenters, and the service accounts of submitterNamespaces, always may. While this is empty, a group that was founded before protocol version 6 is open to every user of the cluster.
+# Who else may read the group's genesis, members, tables, proposals and settlements, as RBAC subjects such as `{kind: Group, name: analysts}`. The users in the genesis and in admission.presenters, and the service accounts of submitterNamespaces, always may.
 # @schema {type: array, maxItems: 1000, items: {type: object, required: [kind, name], additionalProperties: false, properties: {kind: {enum: [User, Group, ServiceAccount]}, name: {type: string, minLength: 1}, namespace: {type: string}, apiGroup: {type: string}}, if: {properties: {kind: {const: ServiceAccount}}}, then: {required: [namespace]}}}
 readers: []
 # Set to true to accept a genesis with simulated enclaves. Never in production: data are then visible to whoever runs the machines.

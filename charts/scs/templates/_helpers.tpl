@@ -197,15 +197,6 @@ resourceRules:
   verbs: [get]
 {{- end -}}
 
-{{/*
-Not empty if every user of the cluster may read the group. Groups from before protocol version 6 rely on that until they list their readers.
-The genesis tells them from new ones, because Argo CD renders an upgrade like an installation.
-*/}}
-{{- define "scs.isOpen" -}}
-{{- $g := splitList "\n" .Values.genesis | first | fromJson -}}
-{{- if and (not .Values.readers) (lt (int $g.protocolVersion) 6) }}true{{ end -}}
-{{- end -}}
-
 {{/* The group's readers, as RBAC subjects in JSON. */}}
 {{- define "scs.readers" -}}
 {{- $g := splitList "\n" .Values.genesis | first | fromJson -}}
@@ -214,7 +205,6 @@ The genesis tells them from new ones, because Argo CD renders an upgrade like an
 {{- range .kubernetesUsers }}{{ $readers = append $readers (dict "kind" "User" "name" .) }}{{ end }}
 {{- end -}}
 {{- range .Values.submitterNamespaces }}{{ $readers = append $readers (dict "kind" "Group" "name" (printf "system:serviceaccounts:%s" .)) }}{{ end -}}
-{{- if include "scs.isOpen" . }}{{ $readers = list (dict "kind" "Group" "name" "system:authenticated") }}{{ end -}}
 {{- range $readers }}{{ if ne .kind "ServiceAccount" }}{{ $_ := set . "apiGroup" "rbac.authorization.k8s.io" }}{{ end }}{{ end -}}
 {{- uniq $readers | toJson -}}
 {{- end -}}

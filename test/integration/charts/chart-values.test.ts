@@ -437,16 +437,18 @@ type PodSpec = {
   readonly volumes: readonly { readonly secret?: { readonly secretName: string } }[];
 };
 
-test.each([
-  [5, [], true],
-  [5, ['readers[0].kind=Group', 'readers[0].name=analysts'], false],
-  [6, [], false],
-])('a group founded at version %i with %j is open to all users: %s', async (protocolVersion, readers, isOpen) => {
-  const objects = await helm.template('scs', { genesis: aGenesis({ protocolVersion }), set: [...scs, ...readers] });
-  expect(JSON.stringify(objects).includes('system:authenticated')).toBe(isOpen);
-  const binding = JSON.stringify(theOne(objects, 'ClusterRoleBinding', 'scs-public-reader'));
-  expect(binding.includes('analysts')).toBe(readers.length > 0);
-});
+test.each([[[]], [['readers[0].kind=Group', 'readers[0].name=analysts']]])(
+  'no group is open to all users, with %j',
+  async (readers) => {
+    const objects = await helm.template('scs', {
+      genesis: aGenesis({ protocolVersion: 5 }),
+      set: [...scs, ...readers],
+    });
+    expect(JSON.stringify(objects)).not.toContain('system:authenticated');
+    const binding = JSON.stringify(theOne(objects, 'ClusterRoleBinding', 'scs-public-reader'));
+    expect(binding.includes('analysts')).toBe(readers.length > 0);
+  },
+);
 
 test.each<[string, Chart, string]>([
   ['examples/clouds/aks/scs.yaml', 'scs', 'managed-csi-premium'],
