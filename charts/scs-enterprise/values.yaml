@@ -246,7 +246,7 @@ networkPolicy:
   # Ports of the API server as pods reach it, behind its Service too: the agent may go out to these.
   # @schema {type: array, minItems: 1, maxItems: 8, items: {type: integer, minimum: 1, maximum: 65535}}
   apiServerPorts: [443, 6443]
-  # Where slices may reach the masters, as a list of NetworkPolicy peers. Empty: the masters' pods, and the IP addresses in `masters`. If that has other DNS names than the chart's Services, empty means any address.
+  # Where slices may reach the masters, as a list of NetworkPolicy peers. Empty: the masters' pods, and the IP addresses in `masters`. It is required if that has other DNS names than the chart's Services, unless a proxy carries them.
   # @schema {type: array, maxItems: 16, items: {type: object}}
   masters: []
   # Who may read the metrics of the agent and Vaults on port 8080: a list of NetworkPolicy peers. Empty: nobody.

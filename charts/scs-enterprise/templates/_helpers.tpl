@@ -36,7 +36,7 @@
 {{- else }}true{{ end -}}
 {{- end -}}
 
-{{/* Where the masters are, as NetworkPolicy peers in JSON. The list is empty, and so allows any address, if one has an outside name. */}}
+{{/* Where the masters are, as NetworkPolicy peers in JSON. A policy can't follow an outside name, and a rule without peers allows any address. */}}
 {{- define "enterprise.masterPeers" -}}
 {{- $pods := dict "matchLabels" (dict "app.kubernetes.io/name" "scs-master") -}}
 {{- $peers := list -}}
@@ -54,7 +54,8 @@
 {{- $named = true -}}
 {{- end -}}
 {{- end -}}
-{{- .Values.networkPolicy.masters | default ($named | ternary list (uniq $peers)) | toJson -}}
+{{- if and $named (not .Values.networkPolicy.masters) }}{{ fail "networkPolicy.masters is required, because masters has DNS names, which a NetworkPolicy can't follow. Slices hold records, and would reach the masters' port at any address. List the masters' IP addresses, as in networkPolicy: { masters: [{ ipBlock: { cidr: 192.0.2.1/32 } }] }, or set proxy.url" }}{{ end -}}
+{{- .Values.networkPolicy.masters | default (uniq $peers) | toJson -}}
 {{- end -}}
 
 {{- define "enterprise.noProxy" -}}

@@ -13,9 +13,7 @@ spec:
   egress:
     {{- if include "enterprise.isDirect" . }}
     - ports: {{- include "enterprise.masterPorts" . | nindent 8 }}
-      {{- with include "enterprise.masterPeers" . | fromJsonArray }}
-      to: {{ toJson . }}
-      {{- end }}
+      to: {{ include "enterprise.masterPeers" . }}
     {{- end }}
     - to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: scs-vault } } }]
       ports: [{ port: 7445, protocol: TCP }]

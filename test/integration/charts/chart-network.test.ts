@@ -172,6 +172,8 @@ test('A2: only on hardware, the agent reaches a warm pod even if none waits for 
   expect(await isReached({}, 'simulation=true')).toBe(false);
 });
 
+const AT_MASTERS = { ...outside, cidr: '192.0.2.1/32' };
+
 test('a real chain, another API server port, masters in another cluster, and who may scrape, follow the values', async () => {
   const hardware = aGenesis({ enclave: { kind: 'hardware', roots: ['a root'] } });
   const set = [
@@ -183,6 +185,7 @@ test('a real chain, another API server port, masters in another cluster, and who
   const { policies: real } = await policiesOf({ genesis: hardware, set }, [
     'simulation=true',
     'masters={a.example:443,b.example:443,c.example:8444}',
+    'networkPolicy.masters[0].ipBlock.cidr=192.0.2.1/32',
   ]);
   const { master, prometheus, neighbour, slice, vault, agent } = parties;
   for (const port of [8091, 9443]) expect(mayConnect(real, master, outside, port)).toBe(true);
@@ -190,7 +193,7 @@ test('a real chain, another API server port, masters in another cluster, and who
   expect(mayConnect(real, prometheus, master, 8080)).toBe(true);
   expect(mayConnect(real, neighbour, master, 8080)).toBe(false);
   for (const port of [443, 8444])
-    for (const from of [slice, vault, agent]) expect(mayConnect(real, from, outside, port)).toBe(true);
+    for (const from of [slice, vault, agent]) expect(mayConnect(real, from, AT_MASTERS, port)).toBe(true);
   for (const from of [slice, vault]) expect(mayConnect(real, from, outside, 7444)).toBe(false);
 });
 
@@ -206,6 +209,16 @@ test.each([
   const hosts = ['192.0.2.1/32', '192.0.2.9/32', '2001:db8::7/128'];
   expect(hosts.filter((cidr) => mayConnect(own, parties.slice, { ...outside, cidr }, 7444))).toEqual(reached);
 });
+
+test.each([[[]], [['proxy.url=http://proxy.example:3128', 'proxy.except={.example}']]])(
+  'A2: masters by name need their addresses, with %j',
+  async (proxy) => {
+    const set = ['simulation=true', 'masters={a.example:443,b.example:443,c.example:443}', ...proxy];
+    await expect(helm.template('scs-enterprise', { namespace: 'alder', set })).rejects.toThrow(
+      'networkPolicy.masters is required',
+    );
+  },
+);
 
 test('another DNS server follows the values, for Vaults too', async () => {
   const dns = 'networkPolicy.dns[0].namespaceSelector.matchLabels.kubernetes\\.io/metadata\\.name=resolvers';
@@ -277,11 +290,12 @@ test.each([
     [
       'simulation=true',
       'masters={a.example:443,b.example:443,c.example:443}',
+      'networkPolicy.masters[0].ipBlock.cidr=192.0.2.1/32',
       'proxy.url=http://proxy.example:3128',
       `proxy.except={${ending}}`,
     ],
   );
-  for (const pod of [parties.vault, parties.slice]) expect(mayConnect(other, pod, outside, 443)).toBe(isOpen);
+  for (const pod of [parties.vault, parties.slice]) expect(mayConnect(other, pod, AT_MASTERS, 443)).toBe(isOpen);
 });
 
 test('https without a port means 443', async () => {

@@ -46,7 +46,7 @@ beforeAll(async () => {
       options(
         'alder',
         OPTIONAL,
-        'masters={a:1,b:1,c:1},owners[0].kind=User,owners[0].name=ann,vaults.resources.limits.cpu=40m',
+        'masters={192.0.2.1:1,192.0.2.2:1,192.0.2.3:1},owners[0].kind=User,owners[0].name=ann,vaults.resources.limits.cpu=40m',
         'subjectRights.enabled=true,sponsor.enabled=true,sponsor.chainUrl=https://node.example/v1',
         ...limits('agent', 'sponsor', 'doctor', 'slices.executor', 'slices.sidecar'),
       ),
@@ -130,7 +130,7 @@ test("each cluster gets a role that lets view read, also without the masters' ch
 
 test.each([
   ['scs', 'simulation=true,devnet.enabled=true,submitterNamespaces={retail}', 3],
-  ['scs-enterprise', 'simulation=true,masters={a:1,b:1,c:1}', 1],
+  ['scs-enterprise', 'simulation=true,masters={192.0.2.1:1,192.0.2.2:1,192.0.2.3:1}', 1],
   ['scs-signer', 'users={ann},group.kubeconfigSecret=group', 1],
 ] as const)('one switch ends all that %s adds to the built-in roles', async (chart, values, count) => {
   const aggregated = async (...set: string[]): Promise<Rendered[]> =>
