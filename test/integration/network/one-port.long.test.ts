@@ -89,6 +89,7 @@ const writeHaproxyConfiguration = async (): Promise<string> => {
     );
   }
   expect(text.match(/server service 127\.0\.0\.1:/g)).toHaveLength(4);
+  writeFileSync(at('members.acl'), '127.0.0.1\n');
   writeFileSync(at('haproxy.cfg'), `${text}\n`);
   return at('haproxy.cfg');
 };

@@ -1,4 +1,5 @@
 /** Does what the guide leaves to the network's administrators: proxies, names and the firewall. */
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { nodeAddress } from '../../../tools/cluster/components.ts';
 import { gatewayAddress, publicAddress, type Internet } from '../../../tools/cluster/sites/internet.ts';
@@ -33,5 +34,8 @@ export const putBehindProxies = async (parties: Parties, internet: Internet): Pr
   await institute.run('unset KUBECONFIG');
 };
 
-export const startHaproxy = async ({ site, folder }: Party): Promise<void> =>
-  serve(site.nodes[0], await haproxyCommand(join(folder, 'haproxy.cfg')), `${publicAddress}:443`);
+/** The Squids reach it from the sites' own networks. */
+export const startHaproxy = async ({ site, folder }: Party): Promise<void> => {
+  writeFileSync(join(folder, 'members.acl'), '10.0.0.0/8\n192.168.0.0/16\n198.51.100.0/24\n203.0.113.0/24\n');
+  await serve(site.nodes[0], await haproxyCommand(join(folder, 'haproxy.cfg')), `${publicAddress}:443`);
+};
