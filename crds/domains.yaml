@@ -502,7 +502,8 @@ spec:
                               description: Namespace of an enterprise.
                             description: Enterprises that may host the joiner. A host that breaks its enclave can read the people's rows.
                           neutralHost:
-                            description: Refuses a joiner at another enterprise that has a Vault in the join, even if `hosts` lists it.
+                            description: Refuses a joiner at another enterprise that has a Vault in the join, even if `hosts` lists it. Required if
+                              a partner is among the hosts.
                             type: boolean
                         required:
                           - identifiers

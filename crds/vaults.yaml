@@ -441,12 +441,18 @@ spec:
                         description: Namespace of an enterprise.
                       description: Enterprises that may host the joiner. A host that breaks its enclave can read the people's rows.
                     neutralHost:
-                      description: Refuses a joiner at another enterprise that has a Vault in the join, even if `hosts` lists it.
+                      description: Refuses a joiner at another enterprise that has a Vault in the join, even if `hosts` lists it. Required if
+                        a partner is among the hosts.
                       type: boolean
                   required:
                     - identifiers
                     - partners
                     - hosts
+                  x-kubernetes-validations:
+                    - rule: has(self.neutralHost) || !self.hosts.exists(h, self.partners.exists(p, p.startsWith(h + '/')))
+                      message: "a partner is among the hosts, and one that breaks its own machine's enclave can read your people's rows. Set
+                        neutralHost: true and list a third enterprise, or neutralHost: false if you trust the partner
+                        with that"
                 sizeBand:
                   type: integer
                   minimum: 0

@@ -20,6 +20,8 @@ spec:
     identifiers: [person.email]
     partners: [alder/shoppers, birch/shoppers, cedar/shoppers]
     hosts: [alder, birch, cedar]
+    # A partner may host the joiner. With true, only a host that is no party to the join may.
+    neutralHost: false
   sizeBand: 1
   period: { first: "2017-05-08", last: "2017-10-30" }
   storage: { size: 1Gi }

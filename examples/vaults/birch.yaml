@@ -14,6 +14,8 @@ spec:
     identifiers: [person.email]
     partners: [alder/shoppers, cedar/shoppers, club/members]
     hosts: [alder, birch, cedar]
+    # A partner may host the joiner. With true, only a host that is no party to the join may.
+    neutralHost: false
   sizeBand: 1
   # Submitters choose Vaults by these. The demo's regions are made up.
   labels: [kind=grocer, region=south]

@@ -49,7 +49,9 @@ export const Matching = z.object({
   neutralHost: z
     .boolean()
     .exactOptional()
-    .describe('Refuses a joiner at another enterprise that has a Vault in the join, even if `hosts` lists it.'),
+    .describe(
+      'Refuses a joiner at another enterprise that has a Vault in the join, even if `hosts` lists it. Required if a partner is among the hosts.',
+    ),
 });
 export type Matching = z.infer<typeof Matching>;
 

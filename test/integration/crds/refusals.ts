@@ -18,6 +18,7 @@ export const bounds: readonly (readonly [what: string, object: KubeObject, answe
       'spec.query.where',
     ],
     ['a size band out of bounds', aVault('x', { sizeBand: 32 }), 'spec.sizeBand'],
+    ['a partner as a host, without a choice', aVault('x', { matching: { identifiers: ['person.email'], partners: ['birch/shoppers'], hosts: ['birch'] } }), 'neutralHost: true and list a third'],
     ['no domain', aVault('x', { domains: [] }), 'spec.domains'],
     ['scratch out of bounds', aVault('x', { resources: { memoryMiB: 65536, scratchMiB: 2048 } }), 'spec.resources.scratchMiB'],
     ['scratch that takes the memory', aVault('x', { resources: { scratchMiB: 1024 } }), 'at least four times scratchMiB'],

@@ -63,7 +63,12 @@ export const forJoins = {
   extend: withBrand,
   // Lookalikes and joins together spend more than the usual limit.
   trainingMicroRho: 4_500_000n,
-  matching: { identifiers: ['person.email'], partners: [CLUB, ...vaultNames], hosts: ['birch', 'cedar'] },
+  matching: {
+    identifiers: ['person.email'],
+    partners: [CLUB, ...vaultNames],
+    hosts: ['birch', 'cedar'],
+    neutralHost: false,
+  },
   tamper: (session, crash) => tamper?.(session, crash) ?? session,
 } satisfies SystemOptions;
 

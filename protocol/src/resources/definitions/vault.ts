@@ -133,6 +133,13 @@ export const Vault: Definition = {
         message: 'receipts.folders need importVolumeClaim, or a bucket (s3) with cloudSecret or serviceAccountName',
       },
     ],
+    'spec.matching': [
+      {
+        rule: "has(self.neutralHost) || !self.hosts.exists(h, self.partners.exists(p, p.startsWith(h + '/')))",
+        message:
+          "a partner is among the hosts, and one that breaks its own machine's enclave can read your people's rows. Set neutralHost: true and list a third enterprise, or neutralHost: false if you trust the partner with that",
+      },
+    ],
     'spec.approvals[]': [{ rule: 'has(self.sql) != has(self.study)', message: 'set one of sql and study' }],
     'spec.segments': [{ rule: 'has(self.s3) != has(self.azure)', message: 'set one of s3 and azure' }],
     'spec.sources[]': [
