@@ -1161,7 +1161,7 @@ spec:
                             type: object
                             properties:
                               delimiter:
-                                description: Between cells. Comma, semicolon, tab and | are recognised without it.
+                                description: Between cells. Without it, the first rows show it.
                                 type: string
                                 maxLength: 1
                                 pattern: ^[^"\r\n]$
@@ -1633,7 +1633,7 @@ spec:
                             type: object
                             properties:
                               delimiter:
-                                description: Between cells. Comma, semicolon, tab and | are recognised without it.
+                                description: Between cells. Without it, the first rows show it.
                                 type: string
                                 maxLength: 1
                                 pattern: ^[^"\r\n]$

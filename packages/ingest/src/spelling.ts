@@ -45,10 +45,13 @@ export const ROUNDED = '[0-9]([.,][0-9]+)?[eE]\\+[0-9]+';
 export const INTEGER_AS_FLOAT = '[0-9]+\\.0';
 export const ADDRESS = '0x[0-9a-f]{64}';
 
+/** Shops' exports write `'-20.50`, so that a spreadsheet does not take the sign for the start of a formula. */
+const SIGN = "('?[-+−])?";
+
 /**
  * Matches an integer. `12.00` is excluded: it is an amount whose unit only `scale` can determine.
  */
-export const INTEGER_PATTERN = '[+-]?[0-9]{1,40}(\\.0)?';
+export const INTEGER_PATTERN = "('?[+-])?[0-9]{1,40}(\\.0)?";
 export const isAmount = ({ scale, decimal, round, currency }: CellFormat): boolean =>
   scale !== undefined || decimal !== undefined || round === true || currency !== undefined;
 export const decimalMark = ({ decimal }: CellFormat): string => (decimal === 'comma' ? ',' : '.');
@@ -83,10 +86,10 @@ const unsignedPattern = (reading: CellFormat): string => {
  */
 export const amountPattern = (reading: CellFormat): string => {
   const number = unsignedPattern(reading);
-  if (reading.currency === '%') return `[-+−]?${number}([${AMOUNT_SPACES}]*%)?`;
+  if (reading.currency === '%') return `${SIGN}${number}([${AMOUNT_SPACES}]*%)?`;
   const currency = `([${AMOUNT_SPACES}]*(${CURRENCY_SIGN})[${AMOUNT_SPACES}]*)?`;
   const amount = `${currency}${number}${currency}`;
-  return `[-+−]?${amount}|${currency}[-−]${number}|${amount}-|${currency}\\(${amount}\\)`;
+  return `${SIGN}${amount}|${currency}[-−]${number}|${amount}-|${currency}\\(${amount}\\)`;
 };
 /** A float as programs print it: `1e+05`, `1.25E7`, `14.969999999999999`. */
 export const floatPattern = (reading: CellFormat): string => {
@@ -161,7 +164,7 @@ export const offsetPatterns = (format: string | undefined): { readonly utc?: str
   };
 };
 /** Returns the part of a format before its time of day. */
-export const dayFormatOf = (format: string): string => format.replace(/[ ,:T-]+%-?[HI]([ :.,]|%[MSfgnp])*$/, '');
+export const dayFormatOf = (format: string): string => format.replace(/[ ,:T_-]+%-?[HI]([ :.,]|%[MSfgnp])*$/, '');
 /**
  * Returns a format and its shorter forms. Exports omit a zero fraction, and the time at midnight.
  */

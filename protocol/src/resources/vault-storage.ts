@@ -155,7 +155,7 @@ const CsvOptions = z.object({
     .regex(/^[^"\r\n]$/)
     .max(1)
     .optional()
-    .describe('Between cells. Comma, semicolon, tab and | are recognised without it.'),
+    .describe('Between cells. Without it, the first rows show it.'),
   encoding: z
     .string()
     .min(1)

@@ -38,7 +38,7 @@ const END_OF_DOS = '\x1a';
 const OPEN_QUOTE = 'a quote is not closed, or text follows it; a quote within quotes is written twice';
 
 export const delimitedBy = (delimiter: string): string =>
-  `delimited by ${delimiter === '\t' ? 'tabs' : `"${delimiter}"`}`;
+  `delimited by ${delimiter === '\t' ? 'tabs' : JSON.stringify(delimiter)}`;
 /** Escapes text for use in a regular expression. */
 export const escapeForRegex = (text: string): string =>
   text.replaceAll(/\W/g, (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`);
@@ -158,12 +158,35 @@ const isAsWideAsTable = (text: string, { cells, end, delimiter }: HeaderCandidat
   return rows.length > 0 && rows.every((row) => row.length === cells.length);
 };
 
+/** Headings have these signs, so they are never taken for a delimiter. Ad servers delimit by the letter thorn. */
+const OTHER_DELIMITER = /[^\p{L}\p{M}\p{N}_\-.'’"@/()[\]]|þ/gu;
+
+/**
+ * Returns the delimiter of a file whose first line has none of the usual ones, such as `^` or Hive's Control-A. It
+ * must split the first rows into equally many cells.
+ */
+const unusualDelimiter = (text: string): string | undefined => {
+  const firstLine = /^.*/.exec(text)![0];
+  if (DELIMITERS.some((usual) => firstLine.includes(usual))) return undefined;
+  const splitsEvenly = (delimiter: string): boolean => {
+    const [names = [], ...rows] = firstRows(text, 0, delimiter, ROWS_COMPARED);
+    // One column of names or of phone numbers has spaces too.
+    const isTable =
+      delimiter !== ' ' ||
+      (names.length > 2 && rows.every((row) => /\d/.test(row.join()) && /\p{L}/u.test(row.join())));
+    return isTable && rows.length > 0 && names.length > 1 && rows.every((row) => row.length === names.length);
+  };
+  const signs = [...new Set(firstLine.match(OTHER_DELIMITER))].filter((sign) => sign.length === 1);
+  return signs.toSorted((a, b) => Number(a === ' ') - Number(b === ' ')).find(splitsEvenly);
+};
+
 const findHeader = (
   text: string,
   wanted: readonly string[],
   { delimiter, columns }: NonNullable<Mapping['csv']>,
 ): ScoredHeader | undefined => {
-  const candidates = headerCandidates(text, delimiter === undefined ? DELIMITERS : [delimiter]);
+  const delimiters = delimiter === undefined ? [...DELIMITERS, ...(unusualDelimiter(text) ?? [])] : [delimiter];
+  const candidates = headerCandidates(text, delimiters);
   const widest = Math.max(...candidates.map(({ cells }) => cells.length));
   const known = new Set(wanted.map(foldColumnName));
   const scoreOf = (candidate: HeaderCandidate): number => {

@@ -4,6 +4,7 @@
  */
 import { MAX_ROW_LENGTH } from './csv.ts';
 import { foldColumnName } from '../column-names.ts';
+import { importNote } from '../import-note.ts';
 import { readFileHead, readTextChunks, unreadableFileError, wrongEncodingMessage } from './text.ts';
 import { typedRows, type FileRows, type TypedCell, type TypedRow } from './rows.ts';
 
@@ -11,6 +12,7 @@ import { typedRows, type FileRows, type TypedCell, type TypedRow } from './rows.
 const MAX_COLUMNS = 500;
 const MAX_DEPTH = 16;
 const LIST = { problem: 'has lists; export one row for each element' };
+const TOO_DEEP = { problem: `has objects nested more than ${MAX_DEPTH} deep; export their values higher up` };
 const NO_OBJECT = "it is no JSON object; each line must be one, as jq -c '.[]' writes them of a list";
 
 const STRING_OR_NAN = /"[^"\\]*(?:\\.[^"\\]*)*"?|NaN/g;
@@ -38,11 +40,17 @@ const objectIn = (line: string): JsonObject | undefined => {
   }
 };
 
+const cellOf = (value: unknown): TypedCell => {
+  if (Array.isArray(value)) return LIST;
+  return isObject(value) ? TOO_DEEP : ((value ?? undefined) as TypedCell);
+};
+
 /** Turns objects into rows. It adds a column for each key that it meets for the first time. */
 class Flattener {
   readonly names: string[] = [];
   /** The names that come from inner objects. */
   readonly innerNames = new Set<string>();
+  hasUnreadKeys = false;
   readonly #indexes = new Map<string, number>();
   readonly #wanted: ReadonlySet<string>;
 
@@ -54,17 +62,20 @@ class Flattener {
   flatten(object: JsonObject, cells: TypedCell[], prefix = '', depth = 0): TypedCell[] {
     for (const [key, value] of Object.entries(object)) {
       const name = prefix + key;
-      if (isObject(value)) {
-        if (depth < MAX_DEPTH) this.flatten(value, cells, `${name}.`, depth + 1);
+      if (isObject(value) && depth < MAX_DEPTH) {
+        this.flatten(value, cells, `${name}.`, depth + 1);
         continue;
       }
       if (!this.#indexes.has(name)) {
-        if (this.names.length >= MAX_COLUMNS && !this.#wanted.has(foldColumnName(name))) continue;
+        if (this.names.length >= MAX_COLUMNS && !this.#wanted.has(foldColumnName(name))) {
+          this.hasUnreadKeys = true;
+          continue;
+        }
         this.#indexes.set(name, this.names.length);
         this.names.push(name);
         if (depth > 0) this.innerNames.add(name);
       }
-      cells[this.#indexes.get(name)!] = Array.isArray(value) ? LIST : ((value ?? undefined) as TypedCell);
+      cells[this.#indexes.get(name)!] = cellOf(value);
     }
     return cells;
   }
@@ -112,6 +123,12 @@ export const jsonLines = async (path: string, wanted: readonly string[], givenEn
     batches,
     description: `JSON Lines in ${encoding}.`,
     shape: '',
-    notes: [],
+    notes: flattener.hasUnreadKeys
+      ? [
+          importNote(
+            'columns-unread',
+          )`keys after the first ${String(MAX_COLUMNS)} are read only if the mapping names them`,
+        ]
+      : [],
   };
 };

@@ -66,7 +66,7 @@ const DAYS = [
   '%Y-%b-%d',
 ];
 const TIMES = ['', ' %H:%M', ' %H:%M:%S', ' %I:%M %p', ' %I:%M:%S %p', ' %H:%M:%S.%f', ' %H:%M:%S %z', ':%H:%M:%S'];
-/** Oracle, SQL Server, Db2, SAS and browsers write these. */
+/** Oracle, SQL Server, Db2, SAS, browsers, ad servers and web servers write these. */
 const PRODUCT_FORMATS = [
   ...['%d-%b-%y', '%d-%b-%Y'].flatMap((day) =>
     ['%I.%M.%S.%n %p', '%I.%M.%S.%n %p %z', '%H.%M.%S.%n', '%I:%M:%S.%n %p'].map((time) => `${day} ${time}`),
@@ -79,6 +79,11 @@ const PRODUCT_FORMATS = [
   '%b %d %Y %I:%M:%S:%g%p',
   '%Y-%m-%d-%H.%M.%S.%f',
   '%d%b%Y:%H:%M:%S.%f',
+  ...['%Y-%m-%d', '%m-%d-%Y', '%d-%m-%Y'].map((day) => `${day}-%H:%M:%S`),
+  '%Y-%m-%d-%H:%M:%S.%f',
+  '%Y-%m-%d_%H:%M:%S',
+  '%Y%m%dT%H%M%S',
+  '%d/%b/%Y:%H:%M:%S %z',
 ];
 /** The common ways to write a date that is not in ISO's form, most likely first. */
 export const DATE_FORMATS = [...TIMES.flatMap((time) => DAYS.map((day) => day + time)), ...PRODUCT_FORMATS];
@@ -87,15 +92,15 @@ export const DATE_FORMATS = [...TIMES.flatMap((time) => DAYS.map((day) => day + 
  * saves trying every format on other texts.
  */
 const MAY_BE_DATE = /\d\D+\d|\d{5}/;
-const CLOCK = /\d+:[\d:.]+|(?<=[ -])\d\d?\.\d\d\.[\d.]+/;
+const CLOCK = /\d+:[\d:.]+|(?<=[ -])\d\d?\.\d\d\.[\d.]+|(?<=\dT)\d{6}/;
 export const MAX_PLACES = 6;
 const ambiguous = fullMatchRegex(AMBIGUOUS);
 const PLAIN_NUMBER = /^[+-]?\d*\.?\d+([eE][+-]?\d+)?$/;
 /** These are codes, though they parse as numbers: 007, +6591234567, ICD10, 2ABC, 1E5. */
-const CODE = /^(0\d|\+\d{8}|[A-Z]{3}\d|\d+[A-Z]{3}$|\d[eE]\d+$)/;
+const CODE = /^(0\d|'?\+\d{8}|[A-Z]{3}\d|\d+[A-Z]{3}$|\d[eE]\d+$)/;
 const BIRTH = /birth|born|dob|brth|bday|geb|naiss|nacim/i;
 
-const SURELY_DECIMAL_COMMA = /^-?[\d.]+,\d\d?$/;
+const SURELY_DECIMAL_COMMA = /^('?-)?[\d.]+,\d\d?$/;
 const SURELY_DECIMAL_POINT = /^-?([\d,]+\.\d\d?|0\.\d+)$/;
 const SURELY_DAY_FIRST = /^(1[3-9]|[23]\d)[-/.]\d\d?[-/.]\d\d/;
 const SURELY_MONTH_FIRST = /^\d\d?[-/.](1[3-9]|[23]\d)[-/.]\d\d/;

@@ -117,9 +117,10 @@ const exactNumberSql = ({ scale = 0, round }: ImportField, cell: string, type: s
 };
 
 const integerTextSql = (cell: string): ParsedSql => {
-  const value = `try_cast(${cell} AS BIGINT)`;
+  const plain = `try_cast(${cell} AS BIGINT)`;
+  const value = `coalesce(${plain}, try_cast(replace(${cell}, '''', '') AS BIGINT))`;
   // Printing the number is cheaper than a regular expression.
-  const isMalformed = `CASE WHEN ${value}::VARCHAR = ${cell} THEN false ELSE NOT ${regexMatchSql(cell, INTEGER_PATTERN)} END`;
+  const isMalformed = `CASE WHEN ${plain}::VARCHAR = ${cell} THEN false ELSE NOT ${regexMatchSql(cell, INTEGER_PATTERN)} END`;
   return { value, isMalformed };
 };
 

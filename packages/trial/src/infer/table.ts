@@ -162,7 +162,7 @@ const neverNullColumns = (
   kept: readonly DescribedColumn[],
   { rows, isWhole }: Profiles,
 ): DescribedColumn[] => {
-  const hasMissingMarkers = files.some(({ settings }) => settings.missing);
+  const hasMissingMarkers = files.some(({ settings }) => settings.missing?.length);
   if (!isWhole || hasMissingMarkers) return [];
   return kept.filter(({ rule, values, inFiles }) => {
     if (!rule || groupNames(rule).length === 0) return false;

@@ -75,7 +75,12 @@ test.each([
 
 test.each<[Counts, RegExp]>([
   [{ 5: 90, '<0.5': 10, '65+': 10 }, /"<0.5" is no number; .* limit.*to: "0.5".*to: "65".*keepOthers: true/],
-  [{ 5: 90, aa: 10, bb: 10, cc: 10, dd: 10 }, /"aa" is no number; correct .*missing: \[ ?aa, bb, cc ?\]/],
+  [
+    { 5: 90, aa: 10, bb: 10, cc: 10, dd: 10 },
+    /"aa" is no number; correct .* 30 values NULL .*missing: \[ ?aa, bb, cc ?\]/,
+  ],
+  [{ 5: 90, aa: 10, '20.50 CR': 10 }, /^(?!.*missing).*from: "20.50 CR", to: NUMBER/],
+  [{ 'Mon Mar 2 13:15:00 2026': 90 }, /no usual format of times.*dateFormat: FORMAT/],
   [{ 5: 90, '<5': 10, 'a<5': 10 }, /correct such cells/],
   [{ 5: 90, '<5a': 10 }, /correct such cells/],
   [{ '2024-01-17': 90, ['x'.repeat(41)]: 10 }, /"x{40}" is no date; .*\[ ?x{40} ?\]/],
