@@ -112,7 +112,7 @@ test('on Node 20 it signs, verifies, plans SQL, and asks a cluster after a sign-
   };
   const on20 = (...args: string[]) => promisify(execFile)(node, [plugin, ...args], { cwd: folder, env });
   expect((await on20('verify', '-f', at('result.saved'))).stdout).toContain('numbers');
-  expect((await on20('sign', '-f', join(import.meta.dirname, '../examples/campaign/task.yaml'))).stderr).toBe(
+  expect((await on20('sign', '-f', join(import.meta.dirname, 'src/testing/query-task.yaml'))).stderr).toBe(
     'Warning: no cluster shows the Vaults, so "quorum: all" is 3, by the enterprises of the genesis.\n',
   );
   const sql = 'SELECT count(DISTINCT subject) FROM retail.purchase';

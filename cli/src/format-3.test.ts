@@ -42,6 +42,6 @@ test('every check of its proof holds, and only the chain is not asked', async ()
 });
 
 test('the key folder signs a task', async () => {
-  const manifest = join(import.meta.dirname, '../../examples/campaign/task.yaml');
+  const manifest = join(import.meta.dirname, 'testing/query-task.yaml');
   expect(await scs('sign', '-f', manifest)).toMatchObject({ code: 0, out: expect.stringContaining('signature:') });
 });

@@ -1,5 +1,6 @@
 # A coupon for households that bought coffee in the last 90 days of the data. Each Vault keeps who they are for a week; the
 # submitter learns a noisy size by age. The operators activate: see docs/guides/audiences.md.
+# This takes spec.query, because an audience in SQL has one size, and none for each group.
 apiVersion: scp.symphony.foundation/v1alpha1
 kind: Task
 metadata:

@@ -1,4 +1,5 @@
 # What households spent on coffee and tea in the last 90 days of the data, by age: mean and median a household, in cents.
+# A household counts with at most 50 dollars.
 # Sign and apply: kubectl symphony submit -f spend.yaml
 apiVersion: scp.symphony.foundation/v1alpha1
 kind: Task
@@ -8,17 +9,17 @@ metadata:
 spec:
   class: query
   usage: analytics
-  query:
-    domain: retail.purchase
-    where:
-      - { attribute: product_group, in: [coffee, tea] }
-      - { attribute: purchase_day, from: "2017-10-04", until: "2018-01-02" }
-    measures:
-      - { kind: mean, attribute: spend, clipAt: 5000 }
-      - { kind: quantile, attribute: spend, rank: "0.5" }
-    groupBy: age_group
+  sql: |
+    WITH household AS (
+      SELECT subject, max(age_group) AS age_group, least(greatest(sum(spend), 0), 5000) AS cents FROM retail.purchase
+      WHERE product_group IN ('coffee', 'tea') AND purchase_day >= '2017-10-04' AND purchase_day < '2018-01-02'
+        AND spend IS NOT NULL
+      GROUP BY subject)
+    SELECT age_group, count(*) AS households, avg(cents) AS mean,
+      percentile_cont(0.5) WITHIN GROUP (ORDER BY cents) AS median
+    FROM household GROUP BY 1
   privacy:
-    epsilon: "0.9"
+    epsilon: "0.5"
     minimumResultCardinality: 20
   coordination:
     quorum: all

@@ -1,4 +1,5 @@
 # Households that bought coffee in the last 90 days of the data, by age, for marketing.
+# The subquery puts each household into one cell. So the bounds are known, and the question takes one Task.
 # Sign and apply: kubectl symphony submit -f task.yaml
 apiVersion: scp.symphony.foundation/v1alpha1
 kind: Task
@@ -8,13 +9,12 @@ metadata:
 spec:
   class: query
   usage: marketing
-  query:
-    domain: retail.purchase
-    where:
-      - { attribute: product_group, in: [coffee] }
-      - { attribute: purchase_day, from: "2017-10-04", until: "2018-01-02" }
-    count: subjects
-    groupBy: age_group
+  sql: |
+    WITH household AS (
+      SELECT subject, max(age_group) AS age_group FROM retail.purchase
+      WHERE product_group = 'coffee' AND purchase_day >= '2017-10-04' AND purchase_day < '2018-01-02'
+      GROUP BY subject)
+    SELECT age_group, count(*) AS households FROM household GROUP BY 1
   privacy:
     epsilon: "0.5"
     minimumResultCardinality: 20

@@ -7,14 +7,12 @@ metadata:
 spec:
   class: query
   usage: analytics
-  query:
-    domain: retail.receipt
-    where:
-      - { attribute: city, in: [singapore] }
-      - { attribute: item_kind, in: [coffee] }
-      - { attribute: receipt_day, from: "2026-10-01", until: "2026-10-31" }
-    count: subjects
-    groupBy: age_group
+  sql: |
+    WITH person AS (
+      SELECT subject, max(age_group) AS age_group FROM retail.receipt
+      WHERE city = 'singapore' AND item_kind = 'coffee' AND receipt_day >= '2026-10-01' AND receipt_day < '2026-10-31'
+      GROUP BY subject)
+    SELECT age_group, count(*) AS people FROM person GROUP BY 1
   privacy:
     epsilon: "0.5"
     minimumResultCardinality: 50

@@ -77,7 +77,7 @@ type Tasks = Watched<TaskObject>;
 /** Signed by the plugin before the clock starts. */
 const signedTask = async ({ group }: Stage, name: string): Promise<TaskObject> => {
   const file = join(group.folder, 'bench-task.yaml');
-  const text = readFileSync(join(repository, 'examples/campaign/task.yaml'), 'utf8').replace(
+  const text = readFileSync(join(repository, 'cli/src/testing/query-task.yaml'), 'utf8').replace(
     /epsilon: .*/,
     `epsilon: "${EPSILON}"`,
   );

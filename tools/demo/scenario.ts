@@ -270,19 +270,22 @@ const vaultsReady = ({ kubectl }: DemoSystem): Promise<unknown> =>
     ),
   );
 
-/** Loads a task from examples/, with optional changes. */
-export const example = (file: string, change?: (spec: TaskManifest['spec']) => void): TaskManifest => {
-  const manifest = parse(readFileSync(join(repository, 'examples', file), 'utf8')) as TaskManifest;
+const readTask = (path: string): TaskManifest => parse(readFileSync(join(repository, path), 'utf8')) as TaskManifest;
+
+export const example = (file: string): TaskManifest => readTask(join('examples', file));
+
+/**
+ * Loads the campaign's count as a `spec.query`, with optional changes. The plugin would refuse a
+ * faulty Task of SQL before the masters see it.
+ */
+export const campaign = (change?: (spec: TaskManifest['spec']) => void): TaskManifest => {
+  const manifest = readTask('cli/src/testing/query-task.yaml');
   if (!change) return manifest;
-  // Tests that change an example also stop Vaults, and continue without them.
+  // Tests that change the Task also stop Vaults, and continue without them.
   manifest.spec.coordination = { quorum: 2 };
   change(manifest.spec);
   return manifest;
 };
-
-/** Loads the campaign's task. */
-export const campaign = (change?: (spec: TaskManifest['spec']) => void): TaskManifest =>
-  example('campaign/task.yaml', change);
 
 export interface TaskManifest {
   readonly metadata: { name: string; namespace: string };

@@ -240,7 +240,7 @@ test.each([
     SCS_GENESIS: at('../testing/format-3/genesis.bin'),
     SCS_KEYS: at('../testing/format-3/keys'),
   };
-  const { code, out, err } = await symphony(['sign', '-f', at('../../../examples/campaign/task.yaml')], {
+  const { code, out, err } = await symphony(['sign', '-f', at('../testing/query-task.yaml')], {
     environment,
   });
   vi.unstubAllEnvs();

@@ -17,7 +17,7 @@ import { submitterFolder } from '@scs/client/testing/settled-task.ts';
 import { unknownFields } from '@scs/client/internal/files/unknown-fields.ts';
 import { NOW, symphony } from '../testing/cli.ts';
 
-const manifest = readFileSync(resolve(import.meta.dirname, '../../../examples/campaign/task.yaml'), 'utf8');
+const manifest = readFileSync(resolve(import.meta.dirname, '../testing/query-task.yaml'), 'utf8');
 const resultKey = { publicKey: testKey('result').publicKey, seed: testKey('result').seed };
 const genesis = aGenesis();
 let folder: string;

@@ -3,6 +3,7 @@ import { expect } from 'vitest';
 import type { Task } from '@scs/protocol/resources';
 import type { Enterprise } from '../../../tools/demo/data.ts';
 import type { DemoScenario } from '../../../tools/demo/scenario.ts';
+import type { NoisedNumber, SqlAnswer } from '../../../tools/demo/truth.ts';
 
 export interface ExampleRun<Data> {
   readonly scenario: DemoScenario<Data>;
@@ -49,4 +50,21 @@ export const expectCounts = ({ cells, halfWidth95 }: CountResult, truth: readonl
   expect(cells).toHaveLength(truth.length);
   for (const [i, { label, count }] of cells.entries())
     expect(Math.abs(count! - truth[i]!), `${label}: ${count} for ${truth[i]}`).toBeLessThan(TOLERANCE * halfWidth95 || 1);
+};
+
+export interface SqlResult {
+  readonly statements: readonly SqlAnswer[];
+}
+
+/** Returns a column of a statement by age, in the order of `AGE_GROUPS`. No row may be suppressed. */
+export const columnByAge = ({ statements }: SqlResult, column: string): NoisedNumber[] => {
+  const { rows } = statements[0]!;
+  expect(rows.map((row) => row['age_group']).toSorted()).toEqual(AGE_GROUPS.toSorted());
+  return AGE_GROUPS.map((group) => rows.find((row) => row['age_group'] === group)![column] as NoisedNumber);
+};
+
+export const expectNear = (numbers: readonly NoisedNumber[], truth: readonly number[]): void => {
+  expect(numbers).toHaveLength(truth.length);
+  for (const [i, { value, low, high }] of numbers.entries())
+    expect(Math.abs(value - truth[i]!), `${value} for ${truth[i]}`).toBeLessThan((TOLERANCE * (high! - low!)) / 2);
 };

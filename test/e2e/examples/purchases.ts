@@ -7,8 +7,7 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { assembled } from '@scs/protocol/testing/modules.ts';
 import { enterprises, withDuckDb, type DemoData } from '../../../tools/demo/data.ts';
-import type { SqlAnswer } from '../../../tools/demo/truth.ts';
-import { AGE_GROUPS, expectCounts, TOLERANCE, type CompletedExample, type Example, type Examples } from './example.ts';
+import { AGE_GROUPS, columnByAge, expectCounts, expectNear, TOLERANCE, type CompletedExample, type Example, type Examples, type SqlResult } from './example.ts';
 import { predictorExamples } from './predictor.ts';
 import { recommendationExamples } from './recommendations.ts';
 import { expectNearTruth } from './sql.ts';
@@ -83,15 +82,20 @@ const audience: Check = async ({ activate }, truth) => {
   expect(await activate('alder')).toEqual(members.toSorted());
 };
 
+const householdsByAge: Check = async ({ result }, truth) =>
+  expectNear(
+    columnByAge(await result<SqlResult>(), 'households'),
+    byAge(truth).map(({ length }) => length),
+  );
 const meanAndMedian: Check = async ({ result }, truth) => {
-  const { cells } = await result();
-  for (const [i, group] of byAge(truth).entries()) {
-    const [mean, median] = cells[i]!.measures!;
-    const trueMean = group.reduce((sum, { value }) => sum + Math.min(value, 5000), 0) / group.length;
-    expect(Math.abs(Number(mean!.value) - trueMean)).toBeLessThan((TOLERANCE * (Number(mean!.to) - Number(mean!.from))) / 2);
-    const shareBelow = (cents: number): number => group.filter(({ value }) => value < cents).length / group.length;
-    expect(shareBelow(Number(median!.value))).toBeLessThan(0.75);
-    expect(shareBelow(Number(median!.below ?? Infinity))).toBeGreaterThan(0.25);
+  const answer = await result<SqlResult>();
+  const groups = byAge(truth);
+  const trueMeans = groups.map((group) => group.reduce((sum, { value }) => sum + Math.min(value, 5000), 0) / group.length);
+  expectNear(columnByAge(answer, 'mean'), trueMeans);
+  for (const [i, { low, high }] of columnByAge(answer, 'median').entries()) {
+    const shareBelow = (cents: number): number => groups[i]!.filter(({ value }) => value < cents).length / groups[i]!.length;
+    expect(shareBelow(low ?? -Infinity)).toBeLessThan(0.75);
+    expect(shareBelow(high ?? Infinity)).toBeGreaterThan(0.25);
   }
 };
 
@@ -109,7 +113,7 @@ const switchedAndStayed: Check = async ({ result }, truth) => {
 
 const asksSql = ({ rowCount, bias }: { rowCount: number; bias: number }): Example<DemoData> => ({
   check: async ({ scenario, result }) => {
-    const { statements } = await result<{ statements: SqlAnswer[] }>();
+    const { statements } = await result<SqlResult>();
     expect(statements.map(({ rows }) => rows.length)).toEqual([rowCount]);
     await expectNearTruth(scenario.data, statements, bias);
   },
@@ -119,10 +123,10 @@ export const coffeeBuyers: Question = { usage: 'marketing', where: `${COFFEE} AN
 const hotDrinks = `(${COFFEE} OR ${TEA})`;
 
 export const purchaseExamples: Examples<DemoData> = {
-  'campaign/task.yaml': asks(coffeeBuyers, countByAge),
+  'campaign/task.yaml': asks(coffeeBuyers, householdsByAge),
   'first-question.yaml': asksSql({ rowCount: 3, bias: 0.15 }),
   'campaign/coupon.yaml': asks(coffeeBuyers, countByAge, audience),
-  'campaign/spend.yaml': asks({ usage: 'analytics', where: `${hotDrinks} AND ${LAST_90_DAYS}`, value: 'sum(cents)' }, countByAge, meanAndMedian),
+  'campaign/spend.yaml': asks({ usage: 'analytics', where: `${hotDrinks} AND ${LAST_90_DAYS}`, value: 'sum(cents)' }, householdsByAge, meanAndMedian),
   'compute/lapsed-regulars.yaml': asks(
     {
       usage: 'marketing',

@@ -106,7 +106,7 @@ const manifest = (group: DemoGroup, enterprise: Enterprise, readers: readonly En
   const receipts = {
     name: RECEIPTS,
     usages: ['personal', 'marketing', 'analytics', 'training'],
-    classes: reads ? ['query', 'parse'] : ['query'],
+    classes: reads ? ['query', 'compute', 'parse'] : ['query', 'compute'],
   };
   const spec = {
     ...demo.spec,

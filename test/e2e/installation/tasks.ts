@@ -13,11 +13,17 @@ export const small = (): TaskManifest =>
     spec.privacy.epsilon = '0.02';
     spec.usage = 'analytics';
   });
-/** A count of receipts. */
+/** Counts the people who have a receipt for coffee in Singapore, by age. */
 export const coffees = (usage: string, epsilon: string): TaskManifest =>
-  example('retail/coffee-in-singapore.yaml', (spec) => {
+  campaign((spec) => {
     spec.usage = usage;
-    spec.privacy.epsilon = epsilon;
+    spec.privacy = { epsilon, minimumResultCardinality: 50 };
+    spec.query.domain = 'retail.receipt';
+    spec.query.where = [
+      { attribute: 'city', in: ['singapore'] },
+      { attribute: 'item_kind', in: ['coffee'] },
+      { attribute: 'receipt_day', from: '2026-10-01', until: '2026-10-31' },
+    ];
   });
 
 export const ask = async (name: string, manifest: TaskManifest): Promise<void> =>
@@ -44,6 +50,13 @@ export const wholeResultOf = async (name: string): Promise<Task> => {
 export const answered = async (name: string, manifest: TaskManifest): Promise<Task> => {
   await ask(name, manifest);
   return wholeResultOf(name);
+};
+
+/** Has the Vaults keep the example's audience, and returns its uid. The plugin may print notes on its SQL. */
+export const luckinAudience = async (name: string): Promise<string> => {
+  const { code, stderr } = await submit(system, name, example('retail/luckin-coupon.yaml'));
+  expect(code, stderr).toBe(0);
+  return (await wholeResultOf(name)).metadata.uid!;
 };
 
 /** Waits until the task's Slice in that namespace has such a reason, and returns its message. */

@@ -1,20 +1,19 @@
 import { expect, test } from 'vitest';
 import { signatureOf } from '@scs/vault/internal/activation/webhook.ts';
 import { enterprises } from '../../../tools/demo/data.ts';
-import { example } from '../../../tools/demo/scenario.ts';
 import { until } from '../../../tools/demo/system.ts';
 import { activatedFor, activationKey, activations } from '../installation/coupons.ts';
 import { NAMED, people, trueAudience } from '../installation/people.ts';
 import { scenario } from '../installation/scenario.ts';
 import { revoke, usesOf } from '../installation/subjects.ts';
 import { inVault, PATIENCE_MS, system } from '../installation/system.ts';
-import { answered } from '../installation/tasks.ts';
+import { luckinAudience } from '../installation/tasks.ts';
 
 export const activation = scenario('T1: a coupon for recent Luckin customers', () => {
   let uid: string;
 
   test('each Vault keeps who they are', async () => {
-    uid = (await answered('activated', example('retail/luckin-coupon.yaml'))).metadata.uid!;
+    uid = await luckinAudience('activated');
     for (const name of enterprises)
       await until(`${name} to keep the audience`, PATIENCE_MS, async () =>
         (await inVault(name, 'audiences')).stdout.includes(uid) ? true : undefined,

@@ -1,26 +1,22 @@
 import { expect, test } from 'vitest';
 import { asRoastery } from '../../../tools/demo/report.ts';
-import { example } from '../../../tools/demo/scenario.ts';
 import { people, trueSpending } from '../installation/people.ts';
 import { scenario } from '../installation/scenario.ts';
 import { system } from '../installation/system.ts';
-import { answered } from '../installation/tasks.ts';
+import { answered, coffees } from '../installation/tasks.ts';
 
 export const measures = scenario('S8, B7: measures', () => {
   test('sum, mean and median of what people spent are near the truth', async () => {
     const CLIP = 5_000;
-    await answered(
-      'spending',
-      example('retail/coffee-in-singapore.yaml', (spec) => {
-        spec.privacy.epsilon = '1';
-        spec.query.where = spec.query.where.filter(({ attribute }) => attribute !== 'item_kind');
-        spec.query.measures = [
-          { kind: 'sum', attribute: 'receipt_spend', clipAt: CLIP },
-          { kind: 'mean', attribute: 'receipt_spend', clipAt: CLIP },
-          { kind: 'quantile', attribute: 'receipt_spend', rank: '0.5' },
-        ];
-      }),
-    );
+    const manifest = coffees('analytics', '1');
+    const { query } = manifest.spec;
+    query.where = query.where.filter(({ attribute }) => attribute !== 'item_kind');
+    query.measures = [
+      { kind: 'sum', attribute: 'receipt_spend', clipAt: CLIP },
+      { kind: 'mean', attribute: 'receipt_spend', clipAt: CLIP },
+      { kind: 'quantile', attribute: 'receipt_spend', rank: '0.5' },
+    ];
+    await answered('spending', manifest);
     const stdout = await asRoastery(system, 'result', 'task/spending', '-o', 'json');
     const result = JSON.parse(stdout) as {
       halfWidth95: number;

@@ -6,13 +6,12 @@ import { Service } from '@scs/vault/internal/rights-api/api.ts';
 import { Receipt, ReceiptList } from '@scs/vault/internal/rights-api/receipts-api.ts';
 import { signed } from '@scs/vault/testing/a-rights.ts';
 import { decide } from '../../../tools/demo/joining.ts';
-import { example } from '../../../tools/demo/scenario.ts';
 import { until } from '../../../tools/demo/system.ts';
 import { activatedFor, requestFromCluster } from '../installation/coupons.ts';
 import { scenario } from '../installation/scenario.ts';
 import { issuer, READERS } from '../installation/script.ts';
 import { inVault, PATIENCE_MS, system } from '../installation/system.ts';
-import { answered } from '../installation/tasks.ts';
+import { luckinAudience } from '../installation/tasks.ts';
 
 /** Returns a function by which a signed-in person calls their Vault. */
 const personAt =
@@ -112,7 +111,7 @@ const expectCouponFromPhoto = async (): Promise<void> => {
     await asks('PUT', `receipts/${document}`, JSON.stringify(confirmed));
   }
 
-  const uid = (await answered('photo-coupon', example('retail/luckin-coupon.yaml'))).metadata.uid!;
+  const uid = await luckinAudience('photo-coupon');
   await until(
     'the audience',
     PATIENCE_MS,

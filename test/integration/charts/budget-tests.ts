@@ -15,7 +15,7 @@ import { symphony } from '../../../cli/src/testing/cli.ts';
 import { installed } from './rig.ts';
 
 const genesis = aGenesis();
-const example = resolve(import.meta.dirname, '../../../examples/campaign/task.yaml');
+const example = resolve(import.meta.dirname, '../../../cli/src/testing/query-task.yaml');
 let folder: string;
 const world = World.ready(genesis);
 

@@ -20,7 +20,7 @@ import { clusterOf, scp, scsValues, SUBMITTERS } from './installed.ts';
 import { genesis, installed } from './rig.ts';
 
 const STAMP = `${scp}/submitted-by`;
-const example = join(import.meta.dirname, '../../../examples/campaign/task.yaml');
+const example = join(import.meta.dirname, '../../../cli/src/testing/query-task.yaml');
 /**
  * The example with the submitters' namespace, as docs/operate/install.md says. No master shows
  * Vaults to count.

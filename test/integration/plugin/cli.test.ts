@@ -67,7 +67,7 @@ const publish = async (): Promise<void> => {
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'scs-cli-'));
   example = join(folder, 'example.yaml');
-  const campaign = readFileSync(join(import.meta.dirname, '../../../examples/campaign/task.yaml'), 'utf8');
+  const campaign = readFileSync(join(import.meta.dirname, '../../../cli/src/testing/query-task.yaml'), 'utf8');
   writeFileSync(example, campaign.replace('quorum: all', 'quorum: 2'));
   genesis = aGenesis({
     chain: { ...chainOf(aGenesis()), treasuryReserve: 100n, escrowDelaySeconds: 4000n, escrowWindowSeconds: 600n },

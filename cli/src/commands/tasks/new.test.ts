@@ -24,10 +24,24 @@ describe.each([
   test.each(Object.keys(starters))('a new %s resolves as it is', async (kind) => {
     const { out: input, err } = await symphony(['new', kind, '--table', domain, ...catalogue(name)], { environment });
     expect([err, input]).toEqual(['', expect.stringContaining(`# The attributes of ${domain}:`)]);
-    expect(await symphony(['resolve', '-f', '-', ...catalogue(name)], { environment, input })).toMatchObject({
-      code: 0,
-      err: '',
-    });
+    const resolved = await symphony(['resolve', '-f', '-', ...catalogue(name)], { environment, input });
+    expect(resolved).toMatchObject({ code: 0, err: '' });
+    // `submit` would refuse a report that needs a first Task for its bounds.
+    expect(resolved.out).toMatch(/^(Tasks +1$|audience )/m);
+    expect(resolved.out).not.toContain('Warning');
+  });
+});
+
+test.each([
+  ['a boolean', 'smokes: boolean'],
+  ['a keyword and odd values', `order: ["O'Neil", "a: b # c", "two\\nlines"]`],
+])('a count by %s is planned', async (_title, column) => {
+  const tables = ['--catalogue', join(folder, 'odd.yaml')];
+  writeFileSync(tables[1]!, `table: visit\ncolumns: { ${column} }`);
+  const { out: input } = await symphony(['new', 'count', '--table', 'visit', ...tables], { environment });
+  expect(await symphony(['resolve', '-f', '-', ...tables], { environment, input })).toMatchObject({
+    err: '',
+    out: expect.stringMatching(/^Tasks +1$/m) as string,
   });
 });
 
@@ -36,13 +50,13 @@ test('it picks no table without people', async () => {
   const columns = Array.from({ length: 30 }, (_, i) => `c${i}: [a, b]`).join(', ');
   writeFileSync(tables, `table: item\nrows: without-people\nkey: c0\ncolumns: { ${columns} }`);
   const { out } = await symphony(['new', 'count', '--catalogue', tables], { environment });
-  expect(out).toContain('domain: retail.purchase');
+  expect(out).toContain('FROM retail.purchase');
 });
 
 test('without a cluster it writes placeholders, and says so', async () => {
   const { code, out, err } = await symphony(['new', 'mean', 'spend', '-n', 'no', '--kubeconfig', '/no/cluster']);
   expect([code, err]).toEqual([0, expect.stringContaining('Replace the words in capitals')]);
-  expect(out).toMatch(/name: spend\n {2}namespace: "no"\n.*attribute: NUMBER/s);
+  expect(out).toMatch(/name: spend\n {2}namespace: "no"\n.*sum\(NUMBER\)/s);
 });
 
 test.each([

@@ -80,6 +80,7 @@ const printManifest = async (
     minimum: rules?.policy.privacy.minimumResultCardinality ?? DEFAULT_MINIMUM_PEOPLE,
     isFree: genesis !== undefined && !genesis.chain,
     maxEpsilon: rules && maxStarterEpsilon(rules),
+    quoted: await nameQuoter(),
   };
   out(withCatalogueHint({ isCurrent: catalogue !== genesis?.catalogue }, () => starterTask(starter)));
   if (!catalogue)

@@ -140,7 +140,7 @@ describe('kubectl symphony resolve', () => {
     writeFileSync(join(folder, 'genesis.bin'), encodeGenesis(aGenesis()));
   });
   afterAll(() => rmSync(folder, { recursive: true }));
-  const example = path(import.meta.dirname, '../../../../examples/campaign/task.yaml');
+  const example = path(import.meta.dirname, '../../testing/query-task.yaml');
   const resolve = (file: string, ...args: string[]) =>
     symphony(['resolve', '-f', file, ...args], { environment: { SCS_GENESIS: join(folder, 'genesis.bin') } });
 

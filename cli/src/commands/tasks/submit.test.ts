@@ -17,7 +17,7 @@ import { testApiServer, type FakeApiResponse } from '@scs/client/testing/api-ser
 import { submitterFolder } from '@scs/client/testing/settled-task.ts';
 import { symphony, type CliRun } from '../../testing/cli.ts';
 
-const manifest = readFileSync(resolve(import.meta.dirname, '../../../../examples/campaign/task.yaml'), 'utf8');
+const manifest = readFileSync(resolve(import.meta.dirname, '../../testing/query-task.yaml'), 'utf8');
 let folder: string;
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'scs-submit-'));
