@@ -4,7 +4,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { rhoFor, textsOf } from '@scs/protocol/core';
 import { choicesOf } from '@scs/console/internal/spec-query/choices.ts';
-import { sqlOfQuestion } from '@scs/console/internal/spec-query/form-sql.ts';
+import { audienceInSql, sqlOfQuestion } from '@scs/console/internal/spec-query/form-sql.ts';
 import { answerView, unitsIn } from '@scs/console/internal/sql/sql-view.ts';
 import { Z95 } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
@@ -388,6 +388,18 @@ describe("the console's form", () => {
   test.each(TEMPLATES)('$name is filled again from its Task', (template) => {
     const spec = specOf(filled(template));
     expect(specOf(draftOfSpec(stored(spec), 'roastery')!)).toEqual(spec);
+  });
+
+  test.each(TEMPLATES.slice(2))('$name selects its people in SQL, which fills the form again', async (template) => {
+    const spec = specOf({ ...filled(template), groupBy: '' });
+    const { query: _query, compute: _compute, ...terms } = stored(spec);
+    const [quoted, title] = [await nameQuoter(), 'Buyers'];
+    const inSql = audienceInSql(stored(spec), title, quoted)!;
+    const selected = await reference.rows(`SELECT count(DISTINCT subject) FROM (${inSql.sql}) selected`);
+    expect(selected.rows).toEqual((await reference.rows(sqlOfQuestion(stored(spec), quoted)!.text)).rows);
+    expect(specOf(draftOfSpec({ ...terms, ...inSql }, 'roastery')!)).toEqual(spec);
+    const edited = inSql.sql.replace("'TEAS')", "'TEAS') OR spend > 0");
+    expect(draftOfSpec({ ...terms, ...inSql, sql: edited }, 'roastery')).toBeUndefined();
   });
 
   test('a question that no template asks fills no form', () => {

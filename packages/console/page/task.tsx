@@ -93,10 +93,10 @@ const Fee = ({ task: { row, fee }, question }: TaskProps): ComponentChildren => 
 
 const AskAgain = ({ spec, chosen: vaults, row: { namespace } }: TaskView): ComponentChildren => {
   const { sql, usage, fit } = spec;
-  if (sql !== undefined)
-    return <button onClick={() => openInEditor({ sql, usage, namespace, vaults, fit })}>Edit and ask again</button>;
   const draft = draftOfSpec(spec, namespace, vaults);
-  return draft ? <button onClick={() => openInForm(draft)}>Edit and ask again</button> : null;
+  if (draft) return <button onClick={() => openInForm(draft)}>Edit and ask again</button>;
+  if (sql === undefined) return null;
+  return <button onClick={() => openInEditor({ sql, usage, namespace, vaults, fit })}>Edit and ask again</button>;
 };
 
 const FoldedSections = ({ task, question, named }: TaskProps & { readonly named: TaskName }): ComponentChildren => {

@@ -17,6 +17,8 @@ import { certifiedLeaf } from '@scs/protocol/testing/log.ts';
 import { notFound, testApiServer, type FakeApiResponse } from '@scs/client/testing/api-server.ts';
 import { submitterFolder } from '@scs/client/testing/settled-task.ts';
 import { pageFiles } from '@scs/console/page-files';
+import type { TaskSpec } from '@scs/protocol/resources';
+import { resolveTerms } from '@scs/protocol/rules';
 import { symphony } from '../../testing/cli.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'scs-console-test-'));
@@ -192,6 +194,30 @@ test('a name follows from the question and not from the fee; another question ne
     taken,
     { problem: { code: 'AlreadyExists' } },
   ]);
+});
+
+test("the form's audience is a Task of SQL, unless it has groups or the planner refuses it", async () => {
+  const preview = async (changes: object) => {
+    const audience = { expiresSeconds: 3600 };
+    return (await ask('preview', question(aTask().asking({ audience, groupBy: undefined, ...changes })))).value;
+  };
+  const { question: asked, yaml, outlook } = await preview({});
+  expect(asked.name).toMatch(/^audience-coffee-/);
+  expect(asked.spec).toMatchObject({ class: 'compute', audience: { expiresSeconds: 3600 } });
+  expect(outlook.value.noise).toHaveLength(1);
+  expect(yaml).toMatch(/-- Audience for coffee\n +SELECT subject/);
+  expect(yaml).not.toMatch(/sqlPlan|query/);
+  const resolved = await symphony(['resolve', '-f', '-', '--genesis', at('genesis')], { input: yaml });
+  expect(resolved).toMatchObject({ code: 0, err: '' });
+
+  created = undefined;
+  await ask('submit', asked);
+  const { spec } = created as unknown as { spec: TaskSpec };
+  expect(resolveTerms(spec, genesis.catalogue, genesis.policy, 0).ok).toBe(true);
+
+  expect((await preview({ groupBy: 'age_group' })).question.spec.query.groupBy).toBe('age_group');
+  const where = [{ attribute: 'purchase_day', from: '2017-03-01', until: '2017-03-03' }];
+  expect((await preview({ where })).outlook.problem.message).toContain('at least 7 days');
 });
 
 test('a question is saved as a file, is replaced only on request, and stays in its folder', async () => {

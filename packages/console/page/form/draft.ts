@@ -6,6 +6,7 @@
  */
 import type { AttributeChoice, Choices, DomainChoice } from '../../src/api.ts';
 import type { SqlQuestion } from '../../src/api-sql.ts';
+import { parseAudienceSql } from './audience-sql.ts';
 
 export const TEMPLATES = [
   { name: 'Count', asks: 'How many are there?', usage: 'analytics' },
@@ -40,6 +41,8 @@ export interface QuestionDraft extends Readonly<Record<TypedField, string>> {
   readonly asked: string;
 }
 
+type WorkFields = Pick<QuestionDraft, 'template' | 'domain' | 'where' | WorkField>;
+
 const UNSET = { budget: '', within: '', questions: '', quorum: '', name: '', maxFee: '', fresh: false, asked: '' };
 
 const DEFAULTS = { periodDays: 90, keepDays: 7, records: 3, epsilon: 0.5 };
@@ -62,12 +65,13 @@ export const draftOf = (
 ): QuestionDraft => {
   const bucketed = attributes.filter(({ kind }) => kind === 'buckets');
   const topic = bucketed.find(({ groupable }) => !groupable) ?? bucketed[0];
+  const grouping = attributes.find((attribute) => attribute.groupable && attribute !== topic);
   return {
     template,
     domain,
     usage,
     where: topic ? [conditionOn(topic)] : [],
-    groupBy: attributes.find((attribute) => attribute.groupable && attribute !== topic)?.name ?? '',
+    groupBy: template === 'Audience' ? '' : (grouping?.name ?? ''),
     measured: attributes.find(({ kind }) => kind === 'number')?.name ?? '',
     records: String(DEFAULTS.records),
     keepDays: String(DEFAULTS.keepDays),
@@ -79,8 +83,8 @@ export const draftOf = (
   };
 };
 
-/** Returns the class of the Task, and its `query` or `compute` field. */
-const workOf = (draft: QuestionDraft): object => {
+/** States the question in the fields `query` or `compute`, from which the server writes its SQL. */
+const workOf = (draft: WorkFields): object => {
   const { template, domain, where, groupBy } = draft;
   const query = { domain, where, ...(groupBy && { groupBy }) };
   const audience = { expiresSeconds: Number(draft.keepDays) * DAY_SECONDS };
@@ -127,6 +131,8 @@ export const missingInputOf = (draft: QuestionDraft): string | undefined => {
 interface WrittenSpec {
   readonly usage: string;
   readonly privacy: { readonly epsilon: string; readonly minimumResultCardinality: number };
+  readonly sql?: string;
+  readonly audience?: Work['audience'] & { readonly best?: string };
   readonly query?: Work & { readonly groupBy?: string; readonly measures?: readonly { readonly attribute?: string }[] };
   readonly compute?: Work & {
     readonly rule?: readonly { readonly atLeast?: number }[];
@@ -152,27 +158,46 @@ const templateOf = ({ query, compute }: WrittenSpec): Template['name'] => {
   return query?.measures?.length ? 'Average' : 'Count';
 };
 
-/** Fills the form from a task's spec. Undefined if no template asks that question. */
-export const draftOfSpec = (spec: object, namespace: string, vaults = ''): QuestionDraft | undefined => {
-  const { usage, privacy, query, compute } = spec as WrittenSpec;
+const keepDaysOf = (audience: Work['audience']): string =>
+  String(audience ? audience.expiresSeconds / DAY_SECONDS : DEFAULTS.keepDays);
+
+const fieldsOfSql = ({ sql = '', audience }: WrittenSpec): WorkFields | undefined => {
+  const parsed = parseAudienceSql(sql);
+  if (!parsed || !audience || audience.best !== undefined) return undefined;
+  const { domain, where, records } = parsed;
+  return {
+    template: records === undefined ? 'Audience' : 'Eligibility',
+    domain,
+    where,
+    groupBy: '',
+    measured: '',
+    records: records ?? String(DEFAULTS.records),
+    keepDays: keepDaysOf(audience),
+  };
+};
+
+const fieldsOfWork = (spec: WrittenSpec): WorkFields | undefined => {
+  const { query, compute } = spec;
   const work = query ?? compute;
   if (!work) return undefined;
-  const audience = query?.audience ?? compute?.output?.audience;
-  const draft: QuestionDraft = {
-    template: templateOf(spec as WrittenSpec),
+  const fields = {
+    template: templateOf(spec),
     domain: work.domain,
-    usage,
     where: work.where ?? [],
     groupBy: query?.groupBy ?? '',
     measured: query?.measures?.[0]?.attribute ?? '',
     records: String(compute?.rule?.[0]?.atLeast ?? DEFAULTS.records),
-    keepDays: String((audience?.expiresSeconds ?? DEFAULTS.keepDays * DAY_SECONDS) / DAY_SECONDS),
-    epsilon: privacy.epsilon,
-    minimum: String(privacy.minimumResultCardinality),
-    vaults,
-    namespace,
-    ...UNSET,
+    keepDays: keepDaysOf(query?.audience ?? compute?.output?.audience),
   };
-  // The draft is a guess. It fits only if the spec has all that the draft would write.
-  return includes(spec, workOf(draft)) ? draft : undefined;
+  // The fields are a guess. They fit only if the spec has all that they would write.
+  return includes(spec, workOf(fields)) ? fields : undefined;
+};
+
+/** Fills the form from a task's spec. Undefined if no template asks that question. */
+export const draftOfSpec = (spec: object, namespace: string, vaults = ''): QuestionDraft | undefined => {
+  const written = spec as WrittenSpec;
+  const { usage, privacy } = written;
+  const fields = fieldsOfSql(written) ?? fieldsOfWork(written);
+  const minimum = String(privacy.minimumResultCardinality);
+  return fields && { ...fields, usage, epsilon: privacy.epsilon, minimum, vaults, namespace, ...UNSET };
 };

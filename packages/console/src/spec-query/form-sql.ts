@@ -1,14 +1,15 @@
-/** Writes the form's question in SQL. Counts and averages are also asked as that SQL. */
+/** Writes the form's question in SQL. It is asked as that SQL, except for an audience with groups. */
 import { quoteLiteral } from '@scs/protocol/core';
-import type { TaskSpec } from '@scs/protocol/resources';
+import type { Audience, TaskSpec } from '@scs/protocol/resources';
 import type { Preview } from '../api.ts';
 import { capitalizeFirst, humanize } from '../titles.ts';
 
+type Question = Pick<TaskSpec, 'query' | 'compute'>;
 type Query = NonNullable<TaskSpec['query']>;
 type Condition = Query['where'][number];
 type Quoter = (name: string) => string;
 
-const AUDIENCE_NOTE = 'SQL counts these people, but the Vaults keep no audience of them.';
+const AUDIENCE_NOTE = 'This statement counts these people, but the Vaults keep no audience of them.';
 
 const conditionSql = ({ attribute, in: buckets, from = '', until = '' }: Condition, quoted: Quoter): string => {
   const column = quoted(attribute);
@@ -26,13 +27,15 @@ const fromWhereLines = (domain: string, where: readonly Condition[], quoted: Quo
 const withPersonTable = (inner: readonly string[], outer: readonly string[]): string =>
   ['WITH person AS (', `  ${inner.join('\n  ')})`, ...outer].join('\n');
 
+const commentLine = (title: string): string => `-- ${capitalizeFirst(title).replaceAll(/\s/g, ' ')}`;
+
 /** A comment such as "People by age group: coffee, tea". */
 const titleLine = (measured: string, { where, groupBy }: Query): string => {
   const values = where.flatMap((condition) => condition.in ?? []).join(', ');
   let title = measured;
   if (groupBy) title += ` by ${groupBy}`;
   if (values) title += `: ${values}`;
-  return `-- ${capitalizeFirst(humanize(title)).replaceAll(/\s/g, ' ')}`;
+  return commentLine(humanize(title));
 };
 
 /** The grouping column with its comma, for the start of a select list. Empty without groups. */
@@ -62,25 +65,40 @@ const averageSql = (query: Query, attribute: string, quoted: Quoter): string => 
   return `${title}\n${withPersonTable(inner, outer)}`;
 };
 
-/** Counts the people who have at least so many records. Undefined for any other computation. */
-const frequentPeopleSql = (compute: TaskSpec['compute'], quoted: Quoter): string | undefined => {
+/** Selects the people who have at least so many records. Undefined for any other computation. */
+const frequentPeopleLines = (compute: TaskSpec['compute'], quoted: Quoter): string[] | undefined => {
   const [rule, ...otherRules] = compute?.rule ?? [];
   if (compute?.features?.length !== 1 || rule?.atLeast === undefined || otherRules.length > 0) return undefined;
-  const inner = [
+  return [
     'SELECT subject',
     ...fromWhereLines(compute.domain, compute.where ?? [], quoted),
     `GROUP BY subject HAVING count(*) >= ${rule.atLeast}`,
   ];
-  return withPersonTable(inner, ['SELECT count(*) AS people FROM person']);
 };
 
-/** Undefined for a model, and for what the form can't ask. */
-export const sqlOfQuestion = (
-  { query, compute }: Pick<TaskSpec, 'query' | 'compute'>,
+/**
+ * Writes the form's audience as the fields of a Task. Undefined for a report, and for an audience
+ * with groups, since SQL gives an audience only one size. The page reads the statement back in
+ * form/audience-sql.ts.
+ */
+export const audienceInSql = (
+  { query, compute }: Question,
+  title: string,
   quoted: Quoter,
-): Preview['sql'] => {
-  const frequentPeople = frequentPeopleSql(compute, quoted);
-  if (frequentPeople !== undefined) return { text: frequentPeople, note: AUDIENCE_NOTE };
+): { readonly sql: string; readonly audience: Audience } | undefined => {
+  const audience = query?.audience ?? compute?.output?.audience;
+  if (!audience || query?.groupBy) return undefined;
+  const lines = query
+    ? ['SELECT subject', ...fromWhereLines(query.domain, query.where, quoted)]
+    : frequentPeopleLines(compute, quoted);
+  return lines && { sql: [commentLine(title), ...lines].join('\n'), audience };
+};
+
+/** Writes the question as a report, which counts an audience. Undefined for what the form can't ask. */
+export const sqlOfQuestion = ({ query, compute }: Question, quoted: Quoter): Preview['sql'] => {
+  const frequentPeople = frequentPeopleLines(compute, quoted);
+  if (frequentPeople)
+    return { text: withPersonTable(frequentPeople, ['SELECT count(*) AS people FROM person']), note: AUDIENCE_NOTE };
   if (!query) return undefined;
   const [measure, ...otherMeasures] = query.measures ?? [];
   if (!measure) {

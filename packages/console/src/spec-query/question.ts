@@ -14,10 +14,11 @@ import {
   withChoiceParsed,
   withQuorum,
 } from '@scs/client/tasks';
-import { nameQuoter } from '@scs/client/postgres';
+import { planAudience, todayOf } from '@scs/client/planner';
+import { loadPostgres, nameQuoter } from '@scs/client/postgres';
 import { PLACEHOLDER_SUBMITTER } from '@scs/client/submit';
 import type { TaskName, Preview, ConsoleQuestion } from '../api.ts';
-import { sqlOfQuestion } from './form-sql.ts';
+import { audienceInSql, sqlOfQuestion } from './form-sql.ts';
 import type { ConsoleGroupView } from '../in-force.ts';
 import { estimateQuestion } from './question-estimate.ts';
 import { valueOf, type ConsoleSources } from '../sources.ts';
@@ -29,6 +30,7 @@ const VALID_SECONDS = 900;
 const ANY_FEE = '999999999';
 /** The schema drops `file`, so a page can't make the plugin read one. */
 const Terms = TaskTerms.omit({ submitter: true, resultKey: true, maxFee: true });
+type Terms = z.infer<typeof Terms>;
 const QuestionInput = z.object({
   namespace: z.string().max(63),
   name: z.string().max(253),
@@ -47,16 +49,32 @@ const fingerprint = (spec: TaskSpec): string =>
   createHash('sha256')
     .update(JSON.stringify([spec.submitter, Terms.parse({ ...spec, deadlineSeconds: undefined })]))
     .digest('hex');
-/**
- * Derives a Task's name from its spec. The name is short enough to be extended for a training's
- * rounds.
- */
-const nameOf = (spec: TaskSpec): string =>
-  `${describeQuestion(spec).replace(' for ', ' ').slice(0, 30)} ${fingerprint(spec).slice(0, 6)}`
+const nameOf = (title: string, spec: TaskSpec): string =>
+  `${title.replace(' for ', ' ').slice(0, 30)} ${fingerprint(spec).slice(0, 6)}`
     .toLowerCase()
     .replace(/[^a-z0-9]+/g, '-');
 const yamlOf = ({ namespace, name, maxFee, spec }: ConsoleQuestion): string =>
   printYaml({ apiVersion: API_VERSION, kind: 'Task', metadata: { name, namespace }, spec: { ...spec, maxFee } });
+
+/** Turns the form's audience into a Task of SQL, whose plan is still missing. Any other question stays. */
+const withAudienceInSql = async (spec: TaskSpec, title: string): Promise<TaskSpec> => {
+  const inSql = audienceInSql(spec, title, await nameQuoter());
+  const { query: _query, compute: _compute, ...terms } = spec;
+  return inSql ? { ...terms, class: 'compute', ...inSql } : spec;
+};
+
+/** Throws ScsError if the planner refuses the audience. */
+const planOfAudience = async (
+  { sql, audience }: Terms,
+  { settings }: ConsoleSources,
+  { genesis }: ConsoleGroupView,
+): Promise<Pick<Terms, 'sqlPlan'>> => {
+  if (sql === undefined || !audience) return {};
+  const [postgres, today] = [await loadPostgres(), todayOf(undefined, settings.now())];
+  return {
+    sqlPlan: planAudience({ text: sql, name: SOURCE_NAME }, audience, genesis.catalogue, postgres, today).sqlPlan,
+  };
+};
 
 /**
  * Validates and estimates the form's question, and fills in its name, highest fee and quorum, which
@@ -73,29 +91,33 @@ export const previewOf = async (sources: ConsoleSources, group: ConsoleGroupView
   };
   const asked = parse(QuestionInput, { ...draft, spec: terms });
   const submitter = valueOf(await sources.toReply(() => sources.actor()))?.address ?? PLACEHOLDER_SUBMITTER.submitter;
-  const spec = parse(TaskTerms, {
+  const filled = parse(TaskTerms, {
     ...PLACEHOLDER_SUBMITTER,
     ...asked.spec,
     submitter,
     maxFee: asked.maxFee || ANY_FEE,
   });
-  const estimate = await sources.toReply(() => estimateQuestion(spec, asksAll, group));
+  const title = describeQuestion(filled);
+  const unplanned = await withAudienceInSql(filled, title);
+  const plan = await sources.toReply(() => planOfAudience(unplanned, sources, group));
+  const spec = { ...unplanned, ...valueOf(plan) };
+  const estimate = 'problem' in plan ? plan : await sources.toReply(() => estimateQuestion(spec, asksAll, group));
   const quorum = asksAll
-    ? (valueOf(estimate)?.quorum ?? vaultsByGenesis(group.genesis, spec))
+    ? (valueOf(estimate)?.quorum ?? vaultsByGenesis(group.genesis, filled))
     : spec.coordination.quorum;
   const question = {
     ...asked,
-    spec: withQuorum(asked.spec, quorum),
-    name: asked.name || nameOf(withQuorum(spec, quorum)),
+    spec: withQuorum(Terms.parse(spec), quorum),
+    name: asked.name || nameOf(title, withQuorum(spec, quorum)),
     maxFee: asked.maxFee || (valueOf(estimate)?.quotes.at(-1)?.amount ?? '0'),
   };
-  // A copy of the manifest may be used later with other Vaults, so it keeps `quorum: all`.
-  const forManifest = asksAll ? { ...question, spec: withQuorum(question.spec, 'all') } : question;
+  // A copy of the manifest may be edited, or used with other Vaults. So it has no plan, and keeps `quorum: all`.
+  const forManifest = { ...question, spec: withQuorum(Terms.parse(unplanned), asksAll ? 'all' : quorum) };
   return {
     question,
     yaml: yamlOf(forManifest),
     outlook: estimate,
-    sql: sqlOfQuestion(spec, await nameQuoter()),
+    sql: sqlOfQuestion(filled, await nameQuoter()),
   };
 };
 
