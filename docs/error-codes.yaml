@@ -1235,7 +1235,8 @@ topics:
         cause: |-
           A due read of a source of consents has not succeeded for a day, or for its `overdueAfterHours`. The source may
           hold revocations, so the Vault [takes no new Task](reference/consents.md#when-consents-cant-be-read). It ends
-          the Tasks that it has begun, and still serves its subjects. It sends no audience.
+          the Tasks that it has begun, and still serves its subjects. It sends no audience. The same holds at once for a
+          source with [a single file of changes](reference/consents.md#files-that-are-overwritten).
         fix: |-
           As an analyst, tell the Vault's owner, or ask without this Vault. As its owner, fix the fault that
           `status.sources` names, and run `vault sources`. To accept older consents, raise the source's
@@ -1339,7 +1340,6 @@ topics:
           The Vault keeps serving.
         fix: |-
           The message says which of these it is:
-          - A folder of consents has a table in another format. Save it in the source's format, and remove the original.
           - Rows are gone from a database with a cursor. Set `postgres.deletedRows` to `keep` or `remove`.
           - The read of all rows was refused, with a code of [SourceFailed](#sourcefailed). Fix the rows or the mapping,
             and run `vault sources --compare`. For a source that can't be read whole, set

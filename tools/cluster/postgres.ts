@@ -67,12 +67,20 @@ export interface PostgresServer {
   readonly port: number;
   /** The server's own certificate, for 127.0.0.1. */
   readonly certificate: string;
+  /** With this, another server of this machine connects as the superuser. */
+  readonly connection: string;
   /** Connects as the superuser. */
   connect(): Promise<pg.Client>;
   /** Ends the server as a crash would, with all its connections. */
   crash(): Promise<void>;
   start(): Promise<void>;
   stop(): Promise<void>;
+}
+
+interface PostgresOptions {
+  /** Further lines of postgresql.conf. */
+  readonly settings?: string;
+  readonly standbyOf?: PostgresServer;
 }
 
 /** One server's programs, its temporary folder and its port. */
@@ -83,32 +91,34 @@ interface Installation {
 }
 
 const INITDB_ARGS = '-D data -U postgres -E UTF8 --no-sync --auth-local=trust --auth-host=scram-sha-256';
+const BASE_BACKUP_ARGS = '-D data --write-recovery-conf --checkpoint=fast --no-sync -d';
 const SELF_SIGNED_CERTIFICATE_ARGS =
   'req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=127.0.0.1 ' +
   '-addext subjectAltName=IP:127.0.0.1 -keyout data/server.key -out data/server.crt';
 
-const spawnIn = ({ folder, bin }: Installation, program: string, args: string): ChildProcess => {
+const spawnIn = ({ folder, bin }: Installation, program: string, args: string, ...more: string[]): ChildProcess => {
   const env = { PATH: [...pathFolders(), bin].join(delimiter) };
-  return spawn(program, args.split(' '), { ...USER, cwd: folder, env, stdio: 'ignore' });
+  return spawn(program, [...args.split(' '), ...more], { ...USER, cwd: folder, env, stdio: 'ignore' });
 };
 
-const runIn = async (installation: Installation, program: string, args: string): Promise<void> => {
-  const [exitCode]: unknown[] = await once(spawnIn(installation, program, args), 'exit');
+const runIn = async (installation: Installation, program: string, args: string, ...more: string[]): Promise<void> => {
+  const [exitCode]: unknown[] = await once(spawnIn(installation, program, args, ...more), 'exit');
   if (exitCode !== 0) throw new Error(`${program} failed`);
 };
 
-/** Makes a folder with an empty database, a certificate and the server's settings. */
-const install = async (): Promise<Installation> => {
+/** Makes a folder with an empty database or a standby's copy, a certificate and the server's settings. */
+const install = async ({ settings = '', standbyOf }: PostgresOptions): Promise<Installation> => {
   const folder = await mkdtemp(join(tmpdir(), 'scs-postgres-'));
   await chmod(folder, 0o777);
   const bin = machinePrograms() ?? (await installPrograms(folder));
   const [port] = await freePorts(1);
   const installation = { bin, folder, port: port! };
-  await runIn(installation, join(bin, 'initdb'), INITDB_ARGS);
+  if (standbyOf) await runIn(installation, join(bin, 'pg_basebackup'), BASE_BACKUP_ARGS, standbyOf.connection);
+  else await runIn(installation, join(bin, 'initdb'), INITDB_ARGS);
   await runIn(installation, 'openssl', SELF_SIGNED_CERTIFICATE_ARGS);
   await appendFile(
     join(folder, 'data/postgresql.conf'),
-    `port = ${port}\nlisten_addresses = '127.0.0.1'\nunix_socket_directories = '${folder}'\nssl = on\nfsync = off\n`,
+    `port = ${port}\nlisten_addresses = '127.0.0.1'\nunix_socket_directories = '${folder}'\nssl = on\nfsync = off\n${settings}\n`,
   );
   return installation;
 };
@@ -131,8 +141,8 @@ const waitUntilReady = (installation: Installation): Promise<true> => {
   return until('PostgreSQL answers', probe, { timeoutMs: 120_000, everyMs: 100 });
 };
 
-export const startPostgres = async (): Promise<PostgresServer> => {
-  const installation = await install();
+export const startPostgres = async (options: PostgresOptions = {}): Promise<PostgresServer> => {
+  const installation = await install(options);
   const { bin, folder, port } = installation;
 
   let server: { readonly child: ChildProcess; readonly ended: Promise<unknown> };
@@ -152,5 +162,6 @@ export const startPostgres = async (): Promise<PostgresServer> => {
 
   await start();
   const certificate = await readFile(join(folder, 'data/server.crt'), 'utf8');
-  return { port, certificate, connect: () => connectAsSuperuser(installation), crash, start, stop };
+  const connection = `host=${folder} port=${port} user=postgres dbname=postgres`;
+  return { port, certificate, connection, connect: () => connectAsSuperuser(installation), crash, start, stop };
 };

@@ -130,7 +130,7 @@ test('C2: masters who withhold the catalogue hold up no revocation', async () =>
   await writeFile(join(folder, 'c.csv'), 'who\nann\n');
   const consents = ConsentMapping.parse({ subject: 'who', usages: [{ usage: 'marketing' }], defaultState: 'revoked' });
   silenceMasters();
-  await aLoader(() => [{ format: 'csv', path: 'c.csv', consents }]).readDue();
+  await aLoader(() => [{ format: 'csv', path: 'c.csv', whole: true, consents }]).readDue();
 
   const { context } = aGroup(store);
   const { world } = context.masters;
@@ -153,7 +153,7 @@ test('the log has no counts and no rows of revocations', async () => {
   await writeFile(join(folder, 'c.csv'), 'who\nann\nbob\n');
   const consents = ConsentMapping.parse({ subject: 'who', usages: [{ usage: 'marketing' }], defaultState: 'revoked' });
   const log = memoryLogger();
-  await aLoader(() => [{ format: 'csv', path: 'c.csv', consents }], log).readDue();
+  await aLoader(() => [{ format: 'csv', path: 'c.csv', whole: true, consents }], log).readDue();
   const logged = JSON.stringify(log.lines);
   expect(logged).toContain('note: revocations name subjects without records');
   expect(logged).not.toMatch(/\d/);

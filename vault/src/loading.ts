@@ -14,7 +14,7 @@ import { ConsentDeadlines, CONSENTS_OVERDUE, overdueMessage } from './import/con
 import { sourceNameOf } from './import/delivery/delivery.ts';
 import type { ImportResult, Progress } from './import/import.ts';
 import { isRereadDaily } from './import/readers/marks.ts';
-import { digestOf, type SourceLocations } from './import/readers/reader.ts';
+import { digestOf, ReplicaBehind, type SourceLocations } from './import/readers/reader.ts';
 import { erasedRowsOf } from './import/report.ts';
 import { assertNoRival, namesOf } from './import/rival-sources.ts';
 import {
@@ -162,7 +162,11 @@ const markFailed = (state: SourceState, error: unknown, began: number, ended: nu
   state.failure = { message: sourceFailure(error), retryAt: retryAt(began, ended) };
   // Keep the earliest due time, so that retries don't postpone the moment when consents are
   // overdue.
-  if (state.source.consents) state.consentsDueAt = Math.min(state.consentsDueAt ?? began, began);
+  if (!state.source.consents) return;
+  const due = state.consentsDueAt ?? began;
+  // A replica that lags steadily has answered the reads that were due before its last commit.
+  const answered = error instanceof ReplicaBehind ? error.completeUntil : undefined;
+  state.consentsDueAt = Math.min(Math.max(due, answered ?? due), began);
 };
 
 /** A person's own decisions change the counts in the status too, and no read shows that. */
@@ -392,12 +396,14 @@ export class SourceLoader {
     };
     const isConfirmed = request?.confirm === sourceNameOf(source);
     const wasRead = state.history.lastRead?.digest === digest;
+    const otherStates = this.#states!.filter((other) => other !== state);
+    const others = otherStates.map((other) => other.source);
     const consentRead = source.consents && {
       source: state.name,
-      otherSources: this.#states!.filter((other) => other !== state).map(({ name }) => name),
+      otherSources: otherStates.map(({ name }) => name),
       dueAt: Math.min(state.consentsDueAt ?? Infinity, now()),
     };
-    return { store, places, progress, signal, onDelivery, isConfirmed, wasRead, consentRead };
+    return { store, places, others, progress, signal, now, onDelivery, isConfirmed, wasRead, consentRead };
   }
 
   /** Reads one source, and records in its state how that went. */

@@ -36,7 +36,7 @@ import { Moto, REGION } from './testing/cloud/moto.ts';
 import { manifestOf } from './testing/a-group.ts';
 import { PAGE, send, writeCertificate } from './testing/a-rights.ts';
 import { aFolder, openStore, parquetOf, PRODUCER } from './testing/a-store.ts';
-import { CHANGES, CHANGES_HEADER, purchasesOf } from './testing/a-loading-vault.ts';
+import { CHANGES_FOLDER, CHANGES_HEADER, LATEST_CHANGES, purchasesOf } from './testing/a-loading-vault.ts';
 
 const MAIN = new URL('./main.ts', import.meta.url).pathname;
 let folder: string;
@@ -299,19 +299,19 @@ test("C4: a source's basis waits for an overwritten file of consents, until a co
     grant: ['marketing'],
     basis: 'contract',
   };
-  const sources = [sales, { ...CHANGES, schedule: undefined }];
+  const sources = [sales, { ...CHANGES_FOLDER, schedule: undefined }];
   const manifest = manifestOf({ sources, semanticVersion: semanticVersion(genesis.catalogue) });
   await writeFile(join(folder, 'spec.json'), JSON.stringify(manifest));
   environment['SCS_IMPORT'] = join(folder, 'import');
-  await mkdir(environment['SCS_IMPORT']);
+  await mkdir(join(environment['SCS_IMPORT'], CHANGES_FOLDER.path), { recursive: true });
   const put = (name: string, lines: readonly string[]) => writeFile(join(folder, 'import', name), lines.join('\n'));
   const time = '2024-01-01T00:00:00Z';
   await put(sales.path, purchasesOf(['ann', 'bob']));
-  await put(CHANGES.path, [CHANGES_HEADER, `ann,revoked,${time},"by phone`]);
+  await put(LATEST_CHANGES, [CHANGES_HEADER, `ann,revoked,${time},"by phone`]);
   run(['serve']);
   const readSources = async (): Promise<string> => (await finished(run(['sources']))).error;
   await expect.poll(readSources, { timeout: 150_000, interval: 2000 }).toContain('still due');
-  await put(CHANGES.path, [CHANGES_HEADER, `cem,revoked,${time},`]);
+  await put(LATEST_CHANGES, [CHANGES_HEADER, `cem,revoked,${time},`]);
   expect(await readSources()).toMatch(/no new person.*still due/s);
 
   const corrected = Buffer.from(`subject,usage,state,time\nann,marketing,revoked,${time}\n`);
@@ -325,7 +325,7 @@ test("C4: a source's basis waits for an overwritten file of consents, until a co
 
 test('C4: a refused file revokes, and a day later the Vault says that its consents are overdue', async () => {
   const consents = { subject: 'subject', state: 'state', time: ['time'], usages: [{ usage: 'marketing' }] };
-  const sources = [{ format: 'csv', path: 'c.csv', consents }];
+  const sources = [{ format: 'csv', path: 'c.csv', whole: true, consents }];
   await writeFile(join(folder, 'spec.json'), JSON.stringify({ ...manifestOf(), sources }));
   environment['SCS_IMPORT'] = join(folder, 'import');
   await mkdir(environment['SCS_IMPORT']);

@@ -55,6 +55,8 @@ beforeAll(async () => {
     source: { name: 'sales', domain: DOMAIN },
     places: { folder, secrets: folder, extensions: await extensionsFolder(), bucket: unreached },
     signal: new AbortController().signal,
+    others: [],
+    now: Date.now,
     scope: DOMAIN,
     isComparing: false,
     isConfirmed: false,

@@ -168,30 +168,44 @@ spec:
   policyName: scs-check-amendment
   validationActions: [Deny]
 ---
-# This policy only warns. The Vault repeats the warning in its status.
+# Only a change of the sources is judged, so the owner of an older Vault can still end an access at once.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
-  name: scs-warn-consents
+  name: scs-check-sources
   {{- include "scs.metadata" . | nindent 2 }}
 spec:
-  failurePolicy: Ignore
+  failurePolicy: Fail
   matchConstraints: {{- include "scs.matching" (list "scp.symphony.foundation" "v1alpha1" "vaults" "CREATE, UPDATE") | nindent 4 }}
   matchConditions:
-    - name: spec-changed
-      expression: "oldObject == null || object.spec != oldObject.spec"
+    - name: has-sources
+      expression: "has(object.spec.sources)"
+  variables:
+    - name: before
+      expression: "request.operation == 'UPDATE' && has(oldObject.spec.sources) ? oldObject.spec.sources : []"
+    - name: records
+      expression: "object.spec.sources.filter(s, has(s.domain))"
   validations:
     - expression: >-
-        !has(object.spec.sources) || object.spec.sources.all(s,
+        object.spec.sources.all(s, s in variables.before ||
         !has(s.consents) || !has(s.path) || s.format in ['delta', 'iceberg'] || s.path.endsWith('/') || (has(s.whole) && s.whole))
       message: "a source of consents names a single file, and revocations are lost if that is overwritten before it is read. Give each file of changes its own name in a folder, whose path ends in /, or set whole: true if the file always has all decisions."
+      reason: Invalid
+    # A change that only takes usages away passes, because its refusal would keep an ended basis in force.
+    - expression: >-
+        variables.records.all(s, !has(s.grant) || variables.records.all(o, has(o.grant) && s.grant.all(u, u in o.grant))) ||
+        variables.records.all(s, variables.before.exists(b, has(b.domain) && b.domain == s.domain &&
+        ((has(s.name) && has(b.name) && b.name == s.name) || (has(s.path) && has(b.path) && b.path == s.path)) &&
+        (!has(s.grant) || (has(b.grant) && s.grant.all(u, u in b.grant)))))
+      message: "the sources of records differ in their grant. A Task reads all records of a person, so one source's legal basis would open the records of another. Give each source of records the same grant with its own basis, or give each grant its own Vault."
+      reason: Invalid
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
-  name: scs-warn-consents
+  name: scs-check-sources
   {{- include "scs.metadata" . | nindent 2 }}
 spec:
-  policyName: scs-warn-consents
-  validationActions: [Warn]
+  policyName: scs-check-sources
+  validationActions: [Deny]
 {{- end }}

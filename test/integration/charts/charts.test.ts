@@ -67,13 +67,13 @@ describe('objects', () => {
       'scs-bound-masters-tasks',
       'scs-check-amendment',
       'scs-check-presenter',
+      'scs-check-sources',
       'scs-check-stamp',
-      'scs-warn-consents',
     ]);
     expect(policies.flatMap((policy) => policy.status?.typeChecking?.expressionWarnings ?? [])).toEqual([]);
   });
 
-  test('C4, C5: apply warns of a single file of consents, and takes a last day without a usage', async () => {
+  test('C4, C5: apply refuses a single file of consents, and takes a last day without a usage', async () => {
     const kubectl = await kubectlOf(installed.plane.user('owner', ['system:masters']));
     const file = join(installed.plane.folder, 'tried.json');
     const tried = (source: object, limits: object[] = [{ until: '2027-12-31' }]) => {
@@ -83,12 +83,36 @@ describe('objects', () => {
       writeFileSync(file, JSON.stringify({ ...vault, metadata: { name: 'tried', namespace: 'default' } }));
       return kubectl.attempt('apply', '--dry-run=server', '-f', file);
     };
-    await until('the warning', async () => (await tried({})).stderr.includes('whole: true') || undefined, {
+    await until('the refusal', async () => (await tried({})).stderr.includes('whole: true') || undefined, {
       timeoutMs: 60_000,
     });
+    expect((await tried({})).code).toBe(1);
     for (const remedy of [{ whole: true }, { path: 'changes/' }])
       expect(await tried(remedy)).toMatchObject({ code: 0, stderr: '' });
     expect((await tried({ whole: true }, [{ microRho: '5' }])).stderr).toContain('name a usage');
+  });
+
+  test('C4: apply refuses sources that differ in their grants, but lets a basis end', async () => {
+    const kubectl = await kubectlOf(installed.plane.user('owner', ['system:masters']));
+    const file = join(installed.plane.folder, 'bases.json');
+    const applied = (...grants: readonly (readonly string[])[]) => {
+      const sources = grants.map((grant, i) => ({
+        domain: 'retail.purchase',
+        format: 'csv',
+        path: `${i}/`,
+        ...(grant.length > 0 && { grant, basis: `contract ${i}` }),
+      }));
+      const vault = aVault('bases', { importVolumeClaim: 'exports', sources });
+      writeFileSync(file, JSON.stringify({ ...vault, metadata: { name: 'bases', namespace: 'default' } }));
+      return kubectl.attempt('apply', '-f', file);
+    };
+    const refused = { code: 1, stderr: expect.stringContaining('the same grant') };
+    expect(await applied(['analytics'], [])).toMatchObject(refused);
+    expect(await applied(['analytics', 'training'], ['training', 'analytics'])).toMatchObject({ code: 0 });
+    expect(await applied(['analytics', 'training'], [])).toMatchObject({ code: 0 });
+    expect(await applied(['analytics', 'training'], ['training'])).toMatchObject(refused);
+    expect(await applied(['analytics'], [], [])).toMatchObject(refused);
+    await kubectl.attempt('delete', '--wait=false', '-f', file);
   });
 
   test('A2: pods of masters, devnet, agents, Vaults and slices meet Pod Security "restricted"', async () => {

@@ -1,5 +1,5 @@
 /** Plants marked values, erases their person, and searches every store (rule C4). */
-import { readFile } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { utf8 } from '@scs/protocol/core';
@@ -10,7 +10,7 @@ import { Export, Words } from '@scs/vault/internal/rights-api/api.ts';
 import { operations } from '@scs/vault/internal/rights-api/operations.ts';
 import { addDocument } from '@scs/vault/internal/store/subjects/documents.ts';
 import { grantForFile } from '@scs/vault/internal/import/import.ts';
-import { aLoader, CHANGES, CHANGES_HEADER } from '@scs/vault/testing/a-loading-vault.ts';
+import { aLoader, CHANGES_FOLDER, CHANGES_HEADER, LATEST_CHANGES } from '@scs/vault/testing/a-loading-vault.ts';
 import { aPayingVault, type PayingVault } from '@scs/vault/testing/a-paying-vault.ts';
 import { Issuer, openRights, rightsManifest, send, signed } from '@scs/vault/testing/a-rights.ts';
 import { keepAudience } from '@scs/vault/testing/an-audience.ts';
@@ -75,14 +75,15 @@ const plantAsOwner = async ({ store, folder, put }: PayingVault): Promise<void> 
   const file = { path: join(folder, sales.path), format: 'csv' } as const;
   const ground = { usages: ['analytics'], basis: 'marked-basis', time: Date.now() } as const;
   await grantForFile(store, RECEIPT_DOMAIN, file, ground, { mapping: Mapping.parse(mapping) });
-  const loader = aLoader(store, folder, () => [sales, CHANGES]);
+  const loader = aLoader(store, folder, () => [sales, CHANGES_FOLDER]);
+  await mkdir(join(folder, CHANGES_FOLDER.path));
   const nights = [
     [ERASED.replacedRecord, `revoked,${ERASED.oddTime},${UNREAD.note}`],
     [ERASED.record, `granted,,"${UNREAD.note}`],
   ];
   for (const [shop, decision] of nights) {
     await put(sales.path, ['who,id,shop', `${NAME},${UNREAD.recordKey},${shop}`]);
-    await put(CHANGES.path, [CHANGES_HEADER, `${NAME},${decision}`]);
+    await put(LATEST_CHANGES, [CHANGES_HEADER, `${NAME},${decision}`]);
     await loader.readAll(() => undefined);
   }
   expect(loader.report?.sources.map(({ state, message }) => message ?? state)).toEqual([

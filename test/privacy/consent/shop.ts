@@ -2,7 +2,14 @@
 import { cp, mkdir, rm, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, onTestFinished, vi } from 'vitest';
-import { aLoader, CHANGES, CHANGES_HEADER, FIRST_NIGHT, purchasesOf } from '@scs/vault/testing/a-loading-vault.ts';
+import {
+  aLoader,
+  CHANGES_FOLDER,
+  CHANGES_HEADER,
+  FIRST_NIGHT,
+  LATEST_CHANGES,
+  purchasesOf,
+} from '@scs/vault/testing/a-loading-vault.ts';
 import { aFolder, copiedIn, DOMAIN, openStore } from '@scs/vault/testing/a-store.ts';
 
 export const NAMES = ['ann', 'bob', 'cem', 'dee'];
@@ -19,7 +26,7 @@ const firstRows = ({ hasBasis }: ShopKind): string[] => (hasBasis ? [] : NAMES.m
 const SALES = { format: 'csv', path: 'sales.csv', domain: DOMAIN };
 const sourcesOf = ({ isWhole, hasBasis }: ShopKind): object[] => [
   { ...SALES, ...(hasBasis && { grant: ['marketing'], basis: 'contract' }) },
-  { ...CHANGES, whole: isWhole },
+  { ...CHANGES_FOLDER, whole: isWhole },
 ];
 
 const start = async (folder: string, kind: ShopKind) => {
@@ -37,11 +44,11 @@ const put = async (folder: string, name: string, text: string): Promise<void> =>
 /** `empty` is the volume before any import, which stands for the backup. `first` is all after the first read. */
 const setUp = async (folder: string, kind: ShopKind): Promise<void> => {
   const first = join(folder, 'first');
-  await mkdir(join(first, 'import'), { recursive: true });
+  await mkdir(join(first, 'import', CHANGES_FOLDER.path), { recursive: true });
   await (await start(first, kind)).store.close();
   await cp(join(first, 'data'), join(folder, 'empty'), { recursive: true });
   await put(first, SALES.path, purchasesOf(NAMES).join('\n'));
-  await put(first, CHANGES.path, [CHANGES_HEADER, ...firstRows(kind)].join('\n'));
+  await put(first, LATEST_CHANGES, [CHANGES_HEADER, ...firstRows(kind)].join('\n'));
   const { store, loader } = await start(first, kind);
   await loader.readDue();
   await store.close();
@@ -65,7 +72,7 @@ export const shops = async () => {
       ...(await start(folder, kind)),
       /** The rows of the first export. */
       told: firstRows(kind),
-      deliver: (text: string): Promise<void> => put(folder, CHANGES.path, text),
+      deliver: (text: string): Promise<void> => put(folder, LATEST_CHANGES, text),
       reopen: async (how: 'restart' | 'restore'): Promise<void> => {
         await shop.store.close();
         if (how === 'restore') {

@@ -35,6 +35,7 @@ export const changeOfAccessFailsToRollOut = analystIsExcluded('ManifestNotApplie
 const NIGHTLY = Source.parse({
   format: 'csv',
   path: 'consents.csv',
+  whole: true,
   consents: { subject: 'who', state: 'state', time: ['time'], usages: [{ usage: 'analytics' }] },
   schedule: { cron: '0 0 * * *' },
 });

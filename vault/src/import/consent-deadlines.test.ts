@@ -1,5 +1,5 @@
 /** A Vault takes no new Task while a read of its consents is overdue (rule C4). */
-import { rm } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import { Source } from '@scs/protocol/resources';
@@ -12,7 +12,7 @@ import { bought, DOMAIN, fill, granted } from '../testing/a-store.ts';
 import { aRestorableStore, type RestorableStore } from '../testing/restorable-store.ts';
 
 const consents = { subject: 'who', state: 'state', time: ['time'], usages: [{ usage: 'marketing' }] };
-const UNSCHEDULED = Source.parse({ format: 'csv', path: 'c.csv', consents });
+const UNSCHEDULED = Source.parse({ format: 'csv', path: 'c.csv', whole: true, consents });
 const NIGHTLY: Source = { ...UNSCHEDULED, schedule: { cron: '0 0 * * *' } };
 const START = Date.parse('2026-03-01T00:00:00Z');
 
@@ -122,18 +122,57 @@ test('a folder that was emptied after a read has nothing new, and one that was n
   await vault.put('drop/c.csv', REVOCATION);
   await isStoppedAt(25);
   await rm(join(vault.importFolder, 'drop/c.csv'));
+  await vault.put('drop/export.done', ['ok']);
   expect([await isStoppedAt(48), await isStoppedAt(72), loader.problem]).toEqual([false, false, undefined]);
   await vault.put('drop/c.pdf', REVOCATION);
   expect([await isStoppedAt(96), await isStoppedAt(120)]).toEqual([false, true]);
 });
 
-test('the status names a table of another format among the consents', async () => {
+test('a single file of changes stops Tasks at once, until its source has a safe form', async () => {
+  await fill(vault.store, [bought('bob')], []);
+  await exportWith('granted');
+  await vault.put('drop/1.csv', REVOCATION);
+  const unsafe = { ...NIGHTLY, whole: false };
+  for (const remedy of [{ whole: true }, { path: 'drop/' }]) {
+    sources = [unsafe];
+    expect(await isStoppedAt(0)).toBe(true);
+    expect(loader.problem?.message).toMatch(/c.csv: revocations are lost .* a folder.* whole: true/);
+    expect(loader.report!.sources).toMatchObject([{ state: 'Failed', overdueTime: '2026-03-01T00:00:00Z' }]);
+    sources = [{ ...unsafe, ...remedy }];
+    expect([await isStoppedAt(0), loader.problem]).toEqual([false, undefined]);
+  }
+});
+
+test('hidden files, markers and empty files beside the consents stop nothing', async () => {
   sources = [{ ...NIGHTLY, path: 'drop/' }];
-  for (const name of ['c.csv', 'README.md', 'manifest.json', '~$late.xlsx'])
+  const names =
+    'c.csv README.md readme.txt manifest.json _metadata.json c.csv.md5 _SUCCESS ~$late.xlsx .late.xlsx d.csv.tmp';
+  for (const name of names.split(' ')) await vault.put(`drop/${name}`, REVOCATION);
+  await writeFile(join(vault.importFolder, 'drop/finished.txt'), '');
+  expect([await isStoppedAt(0), await isStoppedAt(48), loader.problem]).toEqual([false, false, undefined]);
+});
+
+test.each(['late.xlsx', 'late.txt', 'late.csv.gpg'])(
+  '%s among CSV files is a failed read, until it is replaced',
+  async (name) => {
+    sources = [{ ...NIGHTLY, path: 'drop/' }];
+    await fill(vault.store, [bought('bob')], []);
+    await vault.put('drop/c.csv', ['who,state,time', 'bob,granted,2024-01-01T00:00:00Z']);
     await vault.put(`drop/${name}`, REVOCATION);
-  await isStoppedAt(0);
-  expect(loader.report!.sources[0]).not.toHaveProperty('differs');
-  await vault.put('drop/late.xlsx', REVOCATION);
-  await isStoppedAt(24);
-  expect(loader.report!.sources[0]?.differs).toEqual(expect.stringContaining('late.xlsx'));
+    expect([await isStoppedAt(0), await isStoppedAt(24), await vault.consenting()]).toEqual([false, true, ['bob']]);
+    expect(loader.report!.sources[0]?.message).toContain(`drop/${name} may hold revocations`);
+    await rm(join(vault.importFolder, 'drop', name));
+    await vault.put('drop/late.csv', REVOCATION);
+    expect([await isStoppedAt(25), await vault.consenting()]).toEqual([false, []]);
+  },
+);
+
+test("a second source may read a folder's other format", async () => {
+  const folder = { ...NIGHTLY, path: 'drop/' };
+  sources = [folder];
+  await vault.put('drop/c.csv', REVOCATION);
+  await vault.put('drop/late.jsonl', ['{"who":"ann","state":"revoked","time":"2025-01-01T00:00:00Z"}']);
+  expect([await isStoppedAt(0), await isStoppedAt(24)]).toEqual([false, true]);
+  sources = [folder, { ...folder, name: 'late', format: 'jsonl' }];
+  expect([await isStoppedAt(25), loader.problem]).toEqual([false, undefined]);
 });

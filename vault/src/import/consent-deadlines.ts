@@ -7,7 +7,17 @@ import { isDeepStrictEqual } from 'node:util';
 import { savedDueReads, type DueReads } from '../store/subjects/due-reads.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { refusal } from '../refusal.ts';
-import { dueAt, faultOf, isUnread, overdueAt, owedSince, timeText, type Owing, type SourceState } from './schedule.ts';
+import {
+  dueAt,
+  faultOf,
+  isUnread,
+  mayBeOverwritten,
+  overdueAt,
+  owedSince,
+  timeText,
+  type Owing,
+  type SourceState,
+} from './schedule.ts';
 
 /** The analyst learns neither the source nor its fault. */
 export const CONSENTS_OVERDUE = refusal(
@@ -17,6 +27,9 @@ export const CONSENTS_OVERDUE = refusal(
 
 /** Tells the owner why the Vault takes no new Task, if that is so. */
 export const overdueMessage = (states: readonly Owing[], now: number): string | undefined => {
+  // No read shows that a file was overwritten, so no time of grace applies.
+  const unsafe = states.find(({ source }) => mayBeOverwritten(source));
+  if (unsafe) return `The Vault takes no new Task. ${faultOf(unsafe)}.`;
   const overdue = states.find((state) => overdueAt(state) <= now);
   if (!overdue) return undefined;
   const fault = faultOf(overdue);

@@ -42,15 +42,18 @@ test.each<[object, Partial<SourceState>, string, unknown, unknown]>([
   expect([state, message, differs]).toEqual(expected);
 });
 
-test.each<[object, Partial<SourceState>, string | undefined]>([
-  [CONSENTS, {}, 'revocations are lost if this file is overwritten'],
-  [CONSENTS, { isGone: true }, 'its file is gone'],
-  [{ ...CONSENTS, whole: true }, {}, undefined],
-  [{ ...CONSENTS, path: 'optouts/' }, {}, undefined],
-  [{ ...CONSENTS, format: 'delta' }, {}, undefined],
-  [RECORDS, {}, undefined],
-])('C4: %j with %j warns "%s"', (source, more, warning) => {
-  expect(statusWith(source, more).warning).toEqual(warning && expect.stringContaining(warning));
+test.each<[object, string | undefined]>([
+  [CONSENTS, 'revocations are lost if this file is overwritten'],
+  [{ ...CONSENTS, whole: true }, undefined],
+  [{ ...CONSENTS, path: 'optouts/' }, undefined],
+  [{ ...CONSENTS, format: 'delta' }, undefined],
+  [RECORDS, undefined],
+])('C4: %j fails with "%s"', (source, message) => {
+  expect(statusWith(source).message).toEqual(message && expect.stringContaining(message));
+});
+
+test('C4: a source of consents whose file is gone has a warning', () => {
+  expect(statusWith({ ...CONSENTS, whole: true }, { isGone: true }).warning).toContain('its file is gone');
 });
 
 test('the status shows only that something was left out', () => {

@@ -79,6 +79,15 @@ export const dueAt = (state: SourceState): number | undefined => {
 export const nextReadAt = (state: SourceState): number | undefined =>
   state.failure?.retryAt ?? state.consentsDueAt ?? dueAt(state);
 
+const MAY_BE_OVERWRITTEN =
+  'revocations are lost if this file is overwritten before it is read. Give each file of changes its own name in a folder, whose path ends in /, or set whole: true if the file always has all decisions';
+/** The chart's policy `scs-check-sources` refuses such a source, but a Vault may be older than the policy. */
+export const mayBeOverwritten = (source: Source | undefined): boolean =>
+  source?.consents !== undefined &&
+  kindOfSource(source)?.name === 'files' &&
+  !source.whole &&
+  !source.path?.endsWith('/');
+
 /** A source, or the refused deliveries of one that has left the manifest. */
 export type Owing = Pick<SourceState, 'name' | 'consentsDueAt' | 'refused' | 'failure'> & { readonly source?: Source };
 export const owedSince = ({ consentsDueAt = Infinity, refused }: Owing): number =>
@@ -129,7 +138,8 @@ const refusedText = (refused: readonly RefusedDelivery[], isRemoved: boolean): s
   ].join('. ');
 };
 /** Says what keeps a source from being current, without a final full stop. */
-export const faultOf = ({ source, failure, refused }: Owing): string | undefined => {
+export const faultOf = ({ name, source, failure, refused }: Owing): string | undefined => {
+  if (mayBeOverwritten(source)) return `${name}: ${MAY_BE_OVERWRITTEN}`;
   if (!refused?.length) return failure?.message;
   const debt = refusedText(refused, source === undefined);
   return failure ? `${failure.message.slice(0, MAX_MESSAGE_LENGTH - debt.length - 2)}. ${debt}` : debt;
@@ -144,14 +154,6 @@ const MISSES_FILES =
   'its basis misses the people of files that came under another name of a source; run vault import --grant with those files';
 
 const FILE_GONE = 'its file is gone, so no new revocation arrives from it; put the file back, or remove the source';
-const MAY_BE_OVERWRITTEN =
-  'revocations are lost if this file is overwritten before it is read; give each file of changes its own name in a folder, whose path ends in /, or set whole: true if the file always has all decisions';
-/** The chart's policy `scs-warn-consents` gives the same warning when the manifest is applied. */
-const mayBeOverwritten = (source: Source): boolean =>
-  source.consents !== undefined &&
-  kindOfSource(source)?.name === 'files' &&
-  !source.whole &&
-  !source.path?.endsWith('/');
 
 const phaseOf = (state: SourceState): SourceStatus['state'] => {
   if (faultOf(state) !== undefined) return 'Failed';
@@ -172,12 +174,12 @@ export const statusOf = (state: SourceState, now: number): SourceStatus => {
   const differs = history.compared?.digest === state.digest ? history.compared.differs : undefined;
   const status: SourceStatus = { name, state: phaseOf(state) };
   if (late !== undefined) status.late = late;
-  if (areConsentsAtRisk(state, now)) status.overdueTime = timeText(overdueAt(state));
+  if (mayBeOverwritten(source)) status.overdueTime = timeText(state.seenAt);
+  else if (areConsentsAtRisk(state, now)) status.overdueTime = timeText(overdueAt(state));
   if (differs !== undefined) status.differs = differs.slice(0, MAX_MESSAGE_LENGTH);
   else if (cover === 'elsewhere' && !state.failure) status.differs = COVERS_NOBODY;
   else if (cover === 'partly' && !state.failure) status.differs = MISSES_FILES;
   if (state.isGone) status.warning = FILE_GONE;
-  else if (mayBeOverwritten(source)) status.warning = MAY_BE_OVERWRITTEN;
   if (leftOut && Object.keys(leftOut).length > 0) status.leftOut = leftOut;
   if (message !== undefined) status.message = message.slice(0, MAX_MESSAGE_LENGTH);
   if (history.lastRead) status.lastReadTime = timeText(history.lastRead.time);

@@ -5,7 +5,7 @@ import { expect, test, vi } from 'vitest';
 import type { SourceLoader } from '../loading.ts';
 import { consentHistory } from '../store/subjects/consent-history.ts';
 import { readSubjectConsents } from '../store/subjects/subject-view.ts';
-import { aLoadingVault, CHANGES, CHANGES_HEADER, purchasesOf } from '../testing/a-loading-vault.ts';
+import { aLoadingVault, CHANGES_HEADER, purchasesOf, WHOLE_FILE } from '../testing/a-loading-vault.ts';
 import { undoImport } from './delivery/undo.ts';
 import { waiveImports } from './missing.ts';
 import { bought, DOMAIN, fill } from '../testing/a-store.ts';
@@ -27,17 +27,17 @@ test('it waits for the opt-out list, and leaves out the revoked, the erased and 
   await vault.after(0);
   await volume.store.erase('cem');
 
-  vault.manifest.sources = [{ ...SALES, ...BASIS }, CHANGES];
+  vault.manifest.sources = [{ ...SALES, ...BASIS }, WHOLE_FILE];
   expect([await vault.after(0), await volume.consenting()]).toEqual(['SourceFailed', []]);
   expect(vault.loader.report?.sources[0]).toMatchObject({
     state: 'Waiting',
     message: expect.stringContaining('no new person'),
   });
-  await volume.put(CHANGES.path, [CHANGES_HEADER, 'bob,revoked,,']);
+  await volume.put(WHOLE_FILE.path, [CHANGES_HEADER, 'bob,revoked,,']);
   expect([await vault.after(0.1), await volume.consenting()]).toEqual(['Serving', ['ann']]);
 
   // The list is not due before midnight.
-  await volume.put(CHANGES.path, [CHANGES_HEADER, 'dee,revoked,,']);
+  await volume.put(WHOLE_FILE.path, [CHANGES_HEADER, 'dee,revoked,,']);
   await volume.put('sales/2.csv', purchasesOf(['cem', 'dee', 'eve']));
   expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['ann', 'eve']]);
 
@@ -55,7 +55,7 @@ test('it waits for the opt-out list, and leaves out the revoked, the erased and 
 
 test('an objection, a lost record and the end of the basis each uncover people', async () => {
   const consents = { subject: 'who', usages: [{ usage: 'analytics' }], defaultState: 'revoked' };
-  const optOuts = { format: 'csv', path: 'opt-outs.csv', consents };
+  const optOuts = { format: 'csv', path: 'opt-outs.csv', whole: true, consents };
   const vault = await aLoadingVault({ ...SALES, ...BASIS }, optOuts);
   const { volume } = vault;
   const statusOf = (place: number) => vault.loader.report?.sources[place];
@@ -76,12 +76,7 @@ test('an objection, a lost record and the end of the basis each uncover people',
   await volume.put(optOuts.path, ['who', 'ann', 'bob']);
   await undoImport(volume.store, 1n, () => undefined);
   expect([await vault.after(24), await volume.consenting()]).toEqual(['Serving', ['cem']]);
-  expect(statusOf(1)?.warning).toContain('whole: true');
-  vault.manifest.sources = [
-    { ...SALES, ...BASIS },
-    { ...optOuts, whole: true },
-  ];
-  expect([await vault.after(0), statusOf(1)?.warning]).toEqual(['Serving', undefined]);
+  expect(statusOf(1)?.warning).toBeUndefined();
   await rm(join(volume.importFolder, optOuts.path));
   expect([await vault.after(24), await vault.after(48)]).toEqual(['Serving', 'Serving']);
   expect(statusOf(1)?.warning).toContain('is gone');
@@ -191,13 +186,13 @@ test('a renamed source warns of its earlier files until their people are decided
   expect(differs()).toBeUndefined();
 });
 
-test.each([undefined, CHANGES.schedule])(
+test.each([undefined, WHOLE_FILE.schedule])(
   'a start with the clock set back reads the opt-outs (%j)',
   async (schedule) => {
-    const { format, path, consents } = CHANGES;
+    const { format, path, consents } = WHOLE_FILE;
     const vault = await aLoadingVault(
       { ...SALES, ...BASIS },
-      { format, path, consents, ...(schedule && { schedule }) },
+      { format, path, consents, whole: true, ...(schedule && { schedule }) },
     );
     const { volume } = vault;
     await volume.put('sales/1.csv', purchasesOf(['ann', 'bob', 'cem']));
@@ -211,14 +206,14 @@ test.each([undefined, CHANGES.schedule])(
 );
 
 test('consents are read before records only while somebody is erased', async () => {
-  const vault = await aLoadingVault(SALES, CHANGES);
+  const vault = await aLoadingVault(SALES, WHOLE_FILE);
   await vault.volume.put('sales/1.csv', purchasesOf(['ann']));
-  await vault.volume.put(CHANGES.path, [CHANGES_HEADER, 'bob,revoked,,']);
+  await vault.volume.put(WHOLE_FILE.path, [CHANGES_HEADER, 'bob,revoked,,']);
   expect(await toldToOperator(vault.loader)).toMatch(/^sales\//);
   await vault.volume.store.erase('ann');
   await vault.volume.put('sales/2.csv', purchasesOf(['cem']));
-  await vault.volume.put(CHANGES.path, [CHANGES_HEADER, 'dee,revoked,,']);
-  expect((await toldToOperator(vault.loader)).slice(0, CHANGES.path.length)).toBe(CHANGES.path);
+  await vault.volume.put(WHOLE_FILE.path, [CHANGES_HEADER, 'dee,revoked,,']);
+  expect((await toldToOperator(vault.loader)).slice(0, WHOLE_FILE.path.length)).toBe(WHOLE_FILE.path);
 });
 
 test('a basis for files that all came under another source covers nobody, and says so', async () => {

@@ -12,7 +12,14 @@ import { readFiles } from './readers/files.ts';
 import { icebergTable } from './readers/iceberg.ts';
 import { readLake } from './readers/lake.ts';
 import { readPostgres } from './readers/postgres.ts';
-import { digestOf, type Reading, type ReadOutcome, type SourceLocations, type SourceReader } from './readers/reader.ts';
+import {
+  digestOf,
+  ReplicaBehind,
+  type Reading,
+  type ReadOutcome,
+  type SourceLocations,
+  type SourceReader,
+} from './readers/reader.ts';
 import { trackDelivery, type ConsentRead } from './refused/debts.ts';
 
 const READERS: Readonly<Record<SourceKind, (source: Source) => SourceReader>> = {
@@ -31,7 +38,9 @@ export interface ReadOptions {
   readonly store: VaultStore;
   readonly places: SourceLocations;
   readonly progress: Progress;
+  readonly others?: readonly Source[];
   readonly signal?: AbortSignal;
+  readonly now?: () => number;
   /** Reads all rows of a database or table, and stores the difference. */
   readonly isComparing?: boolean;
   /** Lets the read remove most of the source's records. */
@@ -70,7 +79,14 @@ const consentScopeOf = async (store: VaultStore, { consents }: Source): Promise<
  * refused file of consents, because the later ones may have revocations (C4).
  */
 export const readSource = async (source: Source, options: ReadOptions): Promise<ReadOutcome> => {
-  const { isComparing = false, isConfirmed = false, wasRead = false, isDaily = false } = options;
+  const {
+    isComparing = false,
+    isConfirmed = false,
+    wasRead = false,
+    isDaily = false,
+    others = [],
+    now = Date.now,
+  } = options;
   const { store, places, progress, signal = new AbortController().signal, onDelivery, consentRead } = options;
   const faults: ImportError[] = [];
   const throwFirstFault = (): void => {
@@ -81,7 +97,9 @@ export const readSource = async (source: Source, options: ReadOptions): Promise<
     store,
     source,
     places,
+    others,
     signal,
+    now,
     isComparing,
     isConfirmed,
     wasRead,
@@ -113,5 +131,7 @@ export const readSource = async (source: Source, options: ReadOptions): Promise<
   throwFirstFault();
   const outcome = await readerOf(source)(reading);
   throwFirstFault();
+  const behind = outcome?.behind;
+  if (behind) throw new ReplicaBehind(`${sourceNameOf(source)}: ${behind.message}`, behind.completeUntil);
   return outcome!;
 };

@@ -8,12 +8,17 @@ import type { VaultStore } from '../store/vault-store.ts';
 import { aRestorableStore } from './restorable-store.ts';
 
 export const FIRST_NIGHT = Date.parse('2026-03-01T00:00:00Z');
+/** As it is, this source stops Tasks, because its file may be overwritten. */
 export const CHANGES = {
   format: 'csv',
   path: 'changes.csv',
   consents: { subject: 'who', state: 'state', time: ['time'], usages: [{ usage: 'marketing' }] },
   schedule: { cron: '0 0 * * *' },
 };
+export const WHOLE_FILE = { ...CHANGES, whole: true };
+export const CHANGES_FOLDER = { ...CHANGES, path: 'changes/' };
+/** A file of that folder which each export overwrites, against the manual's advice. */
+export const LATEST_CHANGES = 'changes/latest.csv';
 export const CHANGES_HEADER = 'who,state,time,note';
 export const purchasesOf = (people: readonly string[]): string[] => [
   'subject,purchase.day,purchase.commodity,household.age',

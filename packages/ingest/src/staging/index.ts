@@ -17,9 +17,11 @@ export {
   dataFiles,
   isLeftover,
   loggedTableIn,
+  hasEndingOf,
+  isMarker,
   mayBeData,
+  mayBeTable,
   sortedFiles,
-  tablesOfOtherFormats,
 } from './folders/folder.ts';
 export { listFilesRecursively } from './folders/list-files.ts';
 export { MAX_LOG_BYTES, parseLog, unpackedText } from './folders/log-text.ts';

@@ -5,9 +5,19 @@
 import { randomUUID } from 'node:crypto';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ImportError, isEmptyFile, isGzipFile, LOGGED, readFileChunks, type FileFormat } from '@scs/ingest';
+import { fileFormats, type Source } from '@scs/protocol/resources';
+import {
+  formatColumnNames,
+  ImportError,
+  isEmptyFile,
+  isGzipFile,
+  LOGGED,
+  readFileChunks,
+  type FileFormat,
+} from '@scs/ingest';
 import { sleep } from '@scs/runtime';
-import { dataFiles, mayBeData, tablesOfOtherFormats } from '@scs/ingest/staging';
+import { isDeepStrictEqual } from 'node:util';
+import { dataFiles, hasEndingOf, isMarker, mayBeData, mayBeTable } from '@scs/ingest/staging';
 import type { Delivery, ImportResult, Progress } from '../import.ts';
 import { folderOf, type FileStore, type FileVersion } from './file-store.ts';
 import { marksUnder, setMark, writeMarks } from './marks.ts';
@@ -57,22 +67,51 @@ interface FileSource {
 interface Listing {
   readonly names: readonly string[];
   readonly isFolder: boolean;
-  /** For consents: a text that names the folder's tables of other formats. */
-  readonly unread?: string | undefined;
+  /** For consents: the folder's tables that no source reads. */
+  readonly unread?: readonly string[];
 }
 
+const isReadBy = (other: Source, source: Source, name: string): boolean => {
+  const format = fileFormats.find((one) => one === other.format);
+  if (!format || !isDeepStrictEqual(other.s3 ?? other.azure, source.s3 ?? source.azure)) return false;
+  return other.path === name || (name.startsWith(folderOf(other)) && hasEndingOf(format, name));
+};
+
+const unreadTables = async ({ reading, files }: FileSource, names: readonly string[]): Promise<string[]> => {
+  const { source, others } = reading;
+  const unread: string[] = [];
+  for (const name of names.toSorted())
+    if (!others.some((other) => isReadBy(other, source, name)) && (await files.stat(name)).bytes > 0) unread.push(name);
+  return unread;
+};
+
+const unreadError = (unread: readonly string[], format: FileFormat): ImportError =>
+  new ImportError(
+    'FormatInvalid',
+    `${formatColumnNames(unread.slice(0, 3))} may hold revocations, but this source reads only ${format} files. Replace each by a ${format} file, or add a source with its format and this path. Move a file without consents out of the folder`,
+  );
+
 /** Lists the files to read at `path`, which names one file or a folder. */
-const listFiles = async ({ reading, files, format }: FileSource, path: string, say: Progress): Promise<Listing> => {
+const listFiles = async (from: FileSource, path: string, say: Progress): Promise<Listing> => {
+  const { reading, files, format } = from;
   const { source } = reading;
   const entries = await files.list(path);
   const folder = folderOf(source);
   if (!entries) return { names: [path], isFolder: false };
+  const foreign = source.consents ? entries.filter((name) => mayBeTable(name) && !hasEndingOf(format, name)) : [];
+  const unread = await unreadTables(
+    from,
+    foreign.map((name) => folder + name),
+  );
   // Before its first read, an empty folder more likely has a wrong path.
-  if (source.consents && reading.wasRead && !entries.some(mayBeData)) {
-    say('done: the folder is empty, nothing changed', LOGGED);
-    return { names: [], isFolder: true };
+  const mayBeEmpty = source.consents && (reading.wasRead || unread.length > 0);
+  const isEmpty = entries.every(
+    (name) => foreign.includes(name) || (isMarker(name) && !hasEndingOf(format, name)) || !mayBeData(name),
+  );
+  if (mayBeEmpty && isEmpty) {
+    say(`done: the folder has no ${format} file, nothing changed`, LOGGED);
+    return { names: [], isFolder: true, unread };
   }
-  const unread = source.consents && tablesOfOtherFormats(entries, format);
   const names = await dataFiles(entries, format, (name) => files.readText(folder + name), say);
   return { names: names.map((name) => folder + name), isFolder: true, unread };
 };
@@ -117,7 +156,7 @@ export const readFiles =
     const from: FileSource = { reading, files: fileStoreOf(reading), format };
     const listing = await named(path, (say) => listFiles(from, path, say));
     if (!listing) return undefined;
-    const { names, isFolder, unread } = listing;
+    const { names, isFolder, unread = [] } = listing;
     const listed = { ...from, ...listing };
     const marks = await marksUnder(store, markKey(from, path));
     let unchangedFiles = 0;
@@ -129,6 +168,6 @@ export const readFiles =
       const filesWere = isFolder ? `${unchangedFiles} of its files were` : 'this file was';
       await named(path, async (say) => say(`done: ${filesWere} imported before, nothing changed`, LOGGED));
     }
-    const differs = unread && `only ${format} files are read, so revocations in ${unread} have no effect`;
-    return { isPartial: false, differs };
+    if (unread.length > 0) await named(path, () => Promise.reject(unreadError(unread, format)));
+    return { isPartial: false };
   };

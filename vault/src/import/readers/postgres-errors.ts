@@ -58,6 +58,11 @@ const queryError = (source: PostgresSource, message: string): ImportError => {
   if (fault !== undefined) return new ImportError('QueryFailed', `PostgreSQL says: ${fault}`);
   if (/read-only transaction|data-modifying statement|multiple commands/.test(message))
     return new ImportError('QueryFailed', 'the query must be one SELECT that changes nothing');
+  if (/conflict with recovery/.test(message))
+    return new ImportError(
+      'QueryFailed',
+      `${server} is a standby, and cancelled the query to go on with its replay; set hot_standby_feedback = on there, or raise max_standby_streaming_delay`,
+    );
   if (/canceling statement/.test(message))
     return new ImportError('QueryFailed', `${server} cancelled the query; look at the role's statement_timeout`);
   if (CONNECTION_LOST.test(message)) return new ImportError('SourceUnavailable', `${server} went away during the read`);

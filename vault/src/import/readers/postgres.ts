@@ -23,13 +23,16 @@ import type { CopiedColumn, Query } from './postgres-columns.ts';
 import { connectionOptions } from './postgres-connection.ts';
 import { beginAtCursor, type Extent, type Position } from './postgres-extent.ts';
 import { personKeyNotes } from './postgres-person-key.ts';
+import { standbyFault, subscriptionFault, workingSubscriptions } from './postgres-replica.ts';
 import { columnsCalled } from './read-columns.ts';
-import { digestOf, type Reading, type ReadOutcome, type SourceReader } from './reader.ts';
+import { digestOf, type Reading, type ReadOutcome, type ReplicaBehind, type SourceReader } from './reader.ts';
 
-const RISKS = `SELECT current_setting('is_superuser') = 'on' AS superuser, pg_is_in_recovery() AS standby,
+/** Aurora's readers share the writer's storage, and refuse the questions about replay. */
+const SERVER = `SELECT current_setting('is_superuser') = 'on' AS superuser, pg_is_in_recovery() AS standby,
+  to_regproc('aurora_version') IS NOT NULL AS aurora,
   EXISTS (SELECT FROM pg_subscription s JOIN pg_database d ON d.oid = s.subdbid WHERE d.datname = current_database()) AS subscriber`;
-const sayRisks = async (engine: Engine, { cursor }: PostgresSource, say: Progress): Promise<void> => {
-  const { superuser, standby, subscriber } = await remoteRow(engine, RISKS);
+type Server = Readonly<Record<'superuser' | 'standby' | 'aurora' | 'subscriber', boolean>>;
+const sayRisks = ({ superuser, standby, subscriber }: Server, { cursor }: PostgresSource, say: Progress): void => {
   if (superuser) say('note: the role is a superuser; give the Vault one that only reads', LOGGED);
   if ((standby || subscriber) && cursor !== undefined)
     say(
@@ -73,6 +76,8 @@ interface CopiedRows {
   readonly notes: readonly ImportNote[];
   /** A sentence that says so, if row security filters the query. */
   readonly rowSecurity: string | undefined;
+  /** For consents: the server is a replica that may lack rows of its primary. */
+  readonly behind: ReplicaBehind | undefined;
 }
 
 const allowedByRowSecurity = (rowSecurity: string | undefined, rowCount: number): Position['allowed'] => {
@@ -95,7 +100,13 @@ const copyRows = async (
   engine: Engine,
   postgres: PostgresSource,
   position: Position,
+  { standby, aurora, subscriber }: Server,
 ): Promise<CopiedRows> => {
+  // A replica is judged before the copy, because one that catches up meanwhile leaves the copy stale.
+  const { consents } = reading.source;
+  let behind = consents && standby && !aurora ? await standbyFault(engine, reading) : undefined;
+  // A subscriber's standby runs no workers of its own.
+  const working = consents && subscriber && !standby ? await workingSubscriptions(engine, reading) : undefined;
   const query = await describeQuery(engine, postgres.query);
   const columns = await copiedColumns(reading, engine, query);
   const rowSecurity = await rowSecurityOf(engine, query.from);
@@ -109,6 +120,7 @@ const copyRows = async (
   const keyNotes = isWhole
     ? await personKeyNotes(reading, engine, query)
     : await changeLogNotes(reading, engine, { ...query, columns }, condition);
+  if (working) behind = await subscriptionFault(engine, working);
   await engine.rows('COMMIT');
 
   const allowed = allowedByRowSecurity(rowSecurity, rowCount);
@@ -116,7 +128,7 @@ const copyRows = async (
   if (allowed === 'none' && position.allowed !== 'none' && !reading.isConfirmed)
     throw heldBack(sourceNameOf(reading.source), `${rowSecurity}, and it sees none`);
   const next: Position = { ...extent.next, allowed: isWhole ? allowed : position.allowed };
-  return { isWhole, next, notes: [...extent.notes, ...keyNotes], rowSecurity };
+  return { isWhole, next, notes: [...extent.notes, ...keyNotes], rowSecurity, behind };
 };
 
 /** One read of a query, with the place where the last read ended. */
@@ -191,12 +203,17 @@ const readQuery = async (reading: Reading, postgres: PostgresSource, say: Progre
   const { position = {}, moveTo } = await positionAt<Position>(store, markName(reading, postgres), source);
   const read: QueryRead = { reading, postgres, say, position, moveTo };
   const copy = async (engine: Engine): Promise<CopiedRows> => {
-    await sayRisks(engine, postgres, say);
-    return copyRows(reading, engine, postgres, position);
+    const server = (await remoteRow(engine, SERVER)) as Server;
+    sayRisks(server, postgres, say);
+    return copyRows(reading, engine, postgres, position, server);
   };
   say('copying from the database', LOGGED);
   const options = await connectionOptions(reading, postgres);
-  return withCopy(reading, options, say, copy, (path, copied) => importCopy(read, path, copied));
+  return withCopy(reading, options, say, copy, async (path, copied) => {
+    // The revocations that a stalled replica does have take effect.
+    const outcome = await importCopy(read, path, copied);
+    return { ...outcome, behind: copied.behind };
+  });
 };
 
 export const readPostgres =

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BucketPlace, Source } from '@scs/protocol/resources';
+import { ImportError } from '@scs/ingest';
 import type { Bucket } from '@scs/runtime/cloud';
 import type { ImportFile } from '@scs/ingest/staging';
 import type { VaultStore } from '../../store/vault-store.ts';
@@ -25,7 +26,10 @@ export interface Reading {
   readonly store: VaultStore;
   readonly source: Source;
   readonly places: SourceLocations;
+  /** The manifest's other sources, which may read other files of the same folder. */
+  readonly others: readonly Source[];
   readonly signal: AbortSignal;
+  readonly now: () => number;
   /**
    * The records' domain, or a name for the way in which consents are read. Marks hold within it.
    */
@@ -43,11 +47,23 @@ export interface Reading {
   /** Imports a file in one transaction. */
   readonly deliver: (file: ImportFile, say: Progress, delivery: Delivery) => Promise<ImportResult>;
 }
+
+export class ReplicaBehind extends ImportError {
+  /** The replica has everything that its primary had committed by this time, if that is known. */
+  readonly completeUntil: number | undefined;
+
+  constructor(message: string, completeUntil?: number) {
+    super('SourceUnavailable', message);
+    this.completeUntil = completeUntil;
+  }
+}
 export interface ReadOutcome {
   /** The read did not compare all rows with the records, and one that `isComparing` could. */
   readonly isPartial: boolean;
   /** A difference between source and records that the read found, and did not repair. */
   readonly differs?: string | undefined;
+  /** For consents: the read has delivered what it found, but its server may lack newer rows. */
+  readonly behind?: ReplicaBehind | undefined;
 }
 /**
  * Finds what is new in a source and delivers it as files. Throws ImportError and CloudError. After

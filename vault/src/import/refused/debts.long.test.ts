@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { ConsentMapping, SourcesReport } from '@scs/protocol/resources';
 import { dueDeliveries } from '../../store/imports/refused-deliveries.ts';
-import { aLoadingVault, CHANGES, CHANGES_HEADER } from '../../testing/a-loading-vault.ts';
+import { aLoadingVault, CHANGES_FOLDER, CHANGES_HEADER, LATEST_CHANGES } from '../../testing/a-loading-vault.ts';
 import { parquetOf } from '../../testing/a-store.ts';
 import { importConsents } from '../import.ts';
 import { waiveImports } from '../missing.ts';
@@ -15,8 +15,8 @@ const BOB = 'bob,granted,2026-02-28T11:00:00Z,';
 const CEM = 'cem,granted,2026-02-28T12:00:00Z,';
 const quiet = (): void => undefined;
 
-const aRefusedFile = async (source: object = {}, name = CHANGES.path) => {
-  const vault = await aLoadingVault({ ...CHANGES, ...source });
+const aRefusedFile = async (source: object = {}, name = LATEST_CHANGES) => {
+  const vault = await aLoadingVault({ ...CHANGES_FOLDER, ...source });
   const write = (rows: readonly string[], file = name) => vault.volume.put(file, [CHANGES_HEADER, ...rows]);
   await write([ANN, `${BOB}"by phone`]);
   expect(await vault.after(0)).toBe('SourceFailed');
@@ -32,9 +32,9 @@ test('an overwritten file stays due over a restore and the removal of its source
   expect(await vault.after(1)).toBe('ConsentsOverdue');
   expect(await vault.loader.refusal()).toMatchObject({ code: 'ConsentsOverdue' });
   expect(SourcesReport.parse(vault.loader.report).sources).toMatchObject([
-    { name: 'changes.csv', state: 'Failed', overdueTime: '2026-03-02T00:00:00Z' },
+    { name: 'changes/', state: 'Failed', overdueTime: '2026-03-02T00:00:00Z' },
   ]);
-  vault.manifest.sources = [{ ...CHANGES, name: 'crm' }];
+  vault.manifest.sources = [{ ...CHANGES_FOLDER, name: 'crm' }];
   await write([ANN, BOB]);
   expect(await vault.after(1)).toBe('Serving');
 });
@@ -51,7 +51,7 @@ test('deleting a refused file ends nothing, and its rows may come in another fil
 test.each(['command', 'manifest'])('a waiver by %s holds for that delivery alone', async (way) => {
   const { vault, write, id } = await aRefusedFile();
   if (way === 'command') await waiveImports(vault.volume.store, id, quiet);
-  else vault.manifest.sources = [{ ...CHANGES, waived: [id] }];
+  else vault.manifest.sources = [{ ...CHANGES_FOLDER, waived: [id] }];
   expect(await vault.after(0)).toBe('Serving');
   await vault.reopen('restore');
   expect(await vault.after(1)).toBe('Serving');
@@ -73,13 +73,13 @@ test('the owner may declare an export whole after it has come', async () => {
   const { vault, write } = await aRefusedFile();
   await write([ANN, CEM]);
   expect(await vault.after(24)).toBe('ConsentsOverdue');
-  vault.manifest.sources = [{ ...CHANGES, whole: true }];
+  vault.manifest.sources = [{ ...CHANGES_FOLDER, whole: true }];
   expect(await vault.after(0)).toBe('Serving');
 });
 
 test("a table's refused reads are one debt, which ends once all their people have been read", async () => {
   const { store } = (await aLoadingVault()).volume;
-  const mapping = ConsentMapping.parse(CHANGES.consents);
+  const mapping = ConsentMapping.parse(CHANGES_FOLDER.consents);
   const dueAfter = async (rows: string): Promise<number> => {
     const path = await parquetOf(
       store,
@@ -99,12 +99,12 @@ test("a table's refused reads are one debt, which ends once all their people hav
 });
 
 test('rolling back a wrong mapping ends the debts of the files that were read before it', async () => {
-  const source = { ...CHANGES, path: 'in/' };
+  const source = { ...CHANGES_FOLDER, path: 'in/' };
   const vault = await aLoadingVault(source);
   await vault.volume.put('in/1.csv', [CHANGES_HEADER, ANN]);
   await vault.volume.put('in/2.csv', [CHANGES_HEADER, BOB]);
   await vault.after(0);
-  vault.manifest.sources = [{ ...source, consents: { ...CHANGES.consents, state: 'status' } }];
+  vault.manifest.sources = [{ ...source, consents: { ...CHANGES_FOLDER.consents, state: 'status' } }];
   expect(await vault.after(1)).toBe('SourceFailed');
   vault.manifest.sources = [source];
   expect(await vault.after(0)).toBe('Serving');
@@ -113,7 +113,7 @@ test('rolling back a wrong mapping ends the debts of the files that were read be
 test('a whole export at another path replaces a refused file, whatever its name', async () => {
   const { vault, write } = await aRefusedFile({ name: 'crm' });
   await write([ANN, CEM], 'all.csv');
-  vault.manifest.sources = [{ ...CHANGES, name: 'crm', path: 'all.csv', whole: true }];
+  vault.manifest.sources = [{ ...CHANGES_FOLDER, name: 'crm', path: 'all.csv', whole: true }];
   expect(await vault.after(1)).toBe('Serving');
 });
 
@@ -122,7 +122,7 @@ test('declaring another path whole replaces nothing until its export has come', 
   const before = vault.manifest.sources;
   await write([CEM]);
   await vault.after(1);
-  vault.manifest.sources = [{ ...CHANGES, name: 'crm', path: 'missing.csv', whole: true }];
+  vault.manifest.sources = [{ ...CHANGES_FOLDER, name: 'crm', path: 'missing.csv', whole: true }];
   await vault.after(1);
   vault.manifest.sources = before;
   expect(await vault.after(22)).toBe('ConsentsOverdue');

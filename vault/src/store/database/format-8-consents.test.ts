@@ -2,7 +2,7 @@
 import { cp, mkdir, readFile, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { aLoader, CHANGES } from '../../testing/a-loading-vault.ts';
+import { aLoader, CHANGES, CHANGES_FOLDER } from '../../testing/a-loading-vault.ts';
 import { aFolder, copiedIn, openStore } from '../../testing/a-store.ts';
 import { DATA_KEY } from '../../testing/empty-database.ts';
 import { loadDump } from '../../testing/releases/load-dump.ts';
@@ -21,8 +21,10 @@ test('C4: its refused file becomes a debt, and its undated revocation stays a re
   const store = await openStore(folder, { ...copiedIn(folder), importFolder });
   onTestFinished(() => store.close().then(remove));
 
-  const loader = aLoader(store, importFolder, () => [CHANGES]);
-  const path = join(importFolder, CHANGES.path);
+  // The upgrade notes tell the owner to move the file into a folder, and to keep its path as the name.
+  const loader = aLoader(store, importFolder, () => [{ ...CHANGES_FOLDER, name: CHANGES.path }]);
+  const path = join(importFolder, CHANGES_FOLDER.path, CHANGES.path);
+  await cp(join(importFolder, CHANGES.path), path);
   const statusAfter = async (text: string) => {
     await writeFile(path, text);
     await utimes(path, 0, 0);

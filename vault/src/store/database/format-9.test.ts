@@ -49,6 +49,12 @@ const upgraded = async (open: typeof openVolume) => {
   return { store, importFolder };
 };
 
+/** The upgrade notes ask for `whole` in a source with a single list of opt-outs. */
+const upgradedSources = (): object[] =>
+  recorded<{ path: string }[]>('sources.json').map((one) =>
+    one.path === 'opt-outs.csv' ? { ...one, whole: true } : one,
+  );
+
 test.each([
   ['volume', openVolume, 'shown.json'],
   ['backup', openBackup, 'shown-restored.json'],
@@ -59,7 +65,7 @@ test.each([
     const { store, importFolder } = await upgraded(open);
     expect(await shownBy(store)).toMatchObject(shownAfterUpgrade(shown));
 
-    let sources = recorded<object[]>('sources.json');
+    let sources = upgradedSources();
     const loader = aLoader(store, importFolder, () => sources);
     await loader.readAll(() => undefined);
     expect([loader.problem, await store.database.read((sql) => missingImports(sql, store.domains))]).toEqual([
@@ -81,7 +87,7 @@ test.each([
 
 test('C4: a copied grant ends with its record or its source, even if another source has the same words', async () => {
   const { store, importFolder } = await upgraded(openVolume);
-  const [patients, members, ...consents] = recorded<object[]>('sources.json');
+  const [patients, members, ...consents] = upgradedSources();
   const others = [{ ...members, grant: ['analytics'], basis: 'ethics vote 12' }, ...consents];
   let sources = [patients!, ...others];
   const loader = aLoader(store, importFolder, () => sources);

@@ -125,17 +125,18 @@ export const sortedFiles = async (
   return { data, pending, others, hidden };
 };
 
-const TABLE_ENDINGS = [...Object.values(ENDINGS).flat(), '.xls', '.ods', '.zip'];
-const endsIn = (name: string, endings: readonly string[]): boolean =>
-  endings.some((ending) => name.toLowerCase().endsWith(ending));
+export const hasEndingOf = (format: FileFormat, name: string): boolean =>
+  ENDINGS[format].some((ending) => name.toLowerCase().endsWith(ending));
 
-/** Names the first files that look like tables of another format, if the folder has any. */
-export const tablesOfOtherFormats = (names: readonly string[], format: FileFormat): string | undefined => {
-  const others = names
-    .filter(mayBeData)
-    .filter((name) => endsIn(name, TABLE_ENDINGS) && !endsIn(name, ENDINGS[format]));
-  return others.length > 0 ? firstNames(others.toSorted()) : undefined;
-};
+/** Matches what jobs and people put beside their tables: flags, checksums, logs and descriptions. */
+const MARKER =
+  /\.(done|ok|ready|success|complete|flag|trg|ctl|lock|log|md|md5|sha\d+|sig)$|(^|[/._-])(readme|notes?|licen[cs]e|manifest|metadata|schema|success|done|ready|checksums?|(md5|sha\d+)sums)(\.(txt|json))?$|(^|\/)_[^/]*\.(txt|json)$/i;
+export const isMarker = (name: string): boolean => MARKER.test(name);
+
+/** Matches tables and archives of any format, even if they are packed or encrypted. */
+const TABLE =
+  /\.([ctp]sv|tab|txt|dat|parquet|parq|pq|avro|orc|(nd)?json|jsonl|xml|xls[xmb]?|ods|numbers|zip|7z|rar|tar|tgz)(\.(gz|zst|bz2|xz|gpg|pgp|asc|enc))*$/i;
+export const mayBeTable = (name: string): boolean => mayBeData(name) && TABLE.test(name) && !isMarker(name);
 
 const NAMES_PER_NOTE = 10;
 const sayUnread = (say: Progress, why: string, names: readonly string[]): void => {
@@ -159,7 +160,7 @@ export const dataFiles = async (
       'FormatInvalid',
       `the folder has ${table.kind}, whose files hold deleted rows too; ${table.advice}`,
     );
-  const hasEnding = (name: string): boolean => endsIn(name, ENDINGS[format]);
+  const hasEnding = (name: string): boolean => hasEndingOf(format, name);
   const { data, pending, others, hidden } = await sortedFiles(names, hasEnding, readText);
   if (data.length + pending.length === 0) {
     const contents = others.length > 0 ? `has ${firstNames(others)}` : 'is empty';
