@@ -2055,6 +2055,9 @@ topics:
       GroupInvalid:
         cause: The group's file is not valid.
         fix: Correct the field in the message.
+      UnfitForMoney:
+        cause: The group would settle on mainnet, and fails [a condition for real money](reference/group.md#real-money).
+        fix: Make each change in the message. To rehearse the group as it is, use the testnet.
       GroupMissing:
         cause: The folder of the remembered group is gone.
         fix: Run `kubectl symphony group use FOLDER`.
@@ -2135,7 +2138,7 @@ topics:
         cause: |-
           Two recovery keys have claimed new masters (`scs_recovery_ripens_timestamp_seconds`). Until the claim is completed
           or withdrawn, the group decides nothing, and no debt can be repaid. In
-          [the first edition](reference/contracts.md#editions) the masters go on.
+          [the first edition](reference/contracts.md#editions) the masters go on. Deposits and stakes are refused.
         fix: |-
           Confirm it by `kubectl symphony masters recover status`. If the operators opened it, wait. Otherwise withdraw
           deposits and stakes at once, and [act on the theft](operate/recover-full.md#if-recovery-keys-are-stolen).
@@ -2144,6 +2147,9 @@ topics:
         fix: |-
           Ask their holders, and compare with `kubectl symphony masters recover status`. If they did not do it, a thief
           can take over the group: tell all members to withdraw.
+      CodeNotCompared:
+        cause: You have not compared the contracts' code on this machine. Other code could take every deposit.
+        fix: Run [`kubectl symphony group check-code`](reference/contracts.md#comparing-the-code-on-aptos) once.
       OwnBuildDiffers:
         cause: |-
           A published module is not the one that you built. The publisher chose other code, or you built another release,

@@ -2,8 +2,13 @@
 # Paths are relative to this file.
 name: production
 protocolVersion: 11
+# Mainnet needs an operator for each master, so these folders hold only the others' public.json.
 masters: [keys/master-0, keys/master-1, keys/master-2]
 recoveryKeys: [keys/recovery-0, keys/recovery-1, keys/recovery-2]
+homes:
+  - { masters: [0], namespaces: [roastery] }
+  - { masters: [1], namespaces: [south] }
+  - { masters: [2], namespaces: [west] }
 # Give each enterprise its `chips` (docs/operate/hardware.md).
 enterprises:
   - { keys: keys/enterprise-alder, namespace: alder, contributesCompute: true, allocation: 1000 }
@@ -12,7 +17,7 @@ enterprises:
 submitters:
   - { keys: keys/submitter-roastery, kubernetesUsers: [roastery], allocation: 10000 }
 # escrowDelay must exceed maxTask + challenge + settlement.maxDelay + 3 x execution, or a submitter can empty its escrow
-# during a late review. A genesis is checked only against the first two.
+# during a late review. Mainnet refuses a shorter one.
 chain: { chainId: 1, publisher: keys/publisher, treasuryReserve: 1000, escrowDelay: 2d, escrowWindow: 7d }
 # The vendor's root certificate.
 enclave: { kind: hardware, roots: [ark.pem] }

@@ -30,7 +30,7 @@ export const unsafeContractsText = (faults: readonly ContractFault[]): string =>
   ['The contracts are not safe to pay into.', ...faults.map((fault) => CONTRACT_FAULTS[fault])].join(' ');
 
 export const CODE_NOT_COMPARED =
-  "The contracts' code was not compared, because this release has no build for Aptos itself. Other code could take every deposit. Compare it with a build of your own: kubectl symphony group check-code.";
+  "The contracts' code was not compared, because this release has no build for Aptos itself. Other code could take every deposit, so you can't deposit or stake until you compare it with a build of your own: kubectl symphony group check-code.";
 
 /** `ripensAt` is in seconds of chain time. */
 export const openRecoveryText = (ripensAt: number): string =>

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { run } from '../../tools/scripts/host/run.ts';
 import { ensureHelm, ensureKubectl } from '../../tools/cluster/cluster.ts';
 import { IMAGES } from '../../tools/demo/cluster-under-test.ts';
+import { digestIn, enterpriseAddress } from './told.ts';
 
 export const HOSPITALS = ['alder', 'birch'];
 export const PATIENTS = 8000;
@@ -29,20 +30,22 @@ export const shellsIn =
 
 /** The hospitals install the chart of `checkout`. Release 6 knows these spellings too. */
 export const admitMembers = async (as: RunAs, checkout: string): Promise<void> => {
-  await as('operator', 'kubectl symphony group invite institute --submitter');
-  await as('institute', 'kubectl symphony join --invitation institute.invitation');
+  const digest = digestIn(await as('operator', 'kubectl symphony group invite institute --submitter'));
+  await as('institute', `kubectl symphony join --invitation institute.invitation --digest ${digest}`);
   const images = (['agent', 'vault', 'sidecar', 'executor'] as const).map((name) => `image.${name}=${IMAGES[name]}`);
   for (const name of HOSPITALS) {
     await as('operator', `kubectl symphony group invite ${name}`);
     await as(
       name,
-      `kubectl symphony join --invitation ${name}.invitation ${name === 'alder' ? '--compute' : ''}
+      `kubectl symphony join --invitation ${name}.invitation --digest ${digest} ${name === 'alder' ? '--compute' : ''}
       kubectl apply --server-side -f ${name}/secrets.yaml
       helm install scs-enterprise ${checkout}/charts/scs-enterprise -n ${name} -f ${name}/values.yaml \\
         --set vaults.memoryRequestPercent=10,${images.join()}`,
     );
   }
-  await as('operator', `kubectl symphony group admit ${HOSPITALS.join(' ')}`);
+  const folder = (await as('operator', 'pwd')).trim();
+  const applicants = HOSPITALS.map((name) => `${name}=${enterpriseAddress(folder, name)}`);
+  await as('operator', `kubectl symphony group admit ${applicants.join(' ')}`);
 };
 
 /** Cuts a generated file down to its first patients, and imports it. */

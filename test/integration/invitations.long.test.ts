@@ -27,7 +27,9 @@ const read = (path: string): string => readFileSync(at(path), 'utf8');
 /** Each party has a home of its own. */
 const plugin = async (party: string, ...args: string[]): Promise<string> => {
   const environment = { HOME: at(party), PATH: dirname(await ensureKubectl()) };
-  const { code, out, err } = await symphony(args, { environment, now: new Date() });
+  // The operator admits at a terminal, and confirms the addresses.
+  const terminal = args[1] === 'admit' && { ask: () => Promise.resolve('y') };
+  const { code, out, err } = await symphony(args, { environment, now: new Date(), ...terminal });
   if (code !== 0) throw new Error(err);
   return out;
 };
@@ -45,7 +47,14 @@ const operator = (command: string, ...args: string[]) =>
 const invite = (name: string, ...args: string[]) =>
   operator('invite', name, `--out=${at(`${name}.invitation`)}`, `--masters=${group.addresses.join(',')}`, ...args);
 const accept = (name: string, home = name, ...flags: string[]) =>
-  plugin(home, 'join', `--invitation=${at(`${name}.invitation`)}`, `--out=${at(`${home}/group`)}`, ...flags);
+  plugin(
+    home,
+    'join',
+    `--invitation=${at(`${name}.invitation`)}`,
+    `--out=${at(`${home}/group`)}`,
+    `--digest=${group.genesisDigest}`,
+    ...flags,
+  );
 const may = async (name: string, ...what: string[]): Promise<boolean> =>
   (await kubectl.attempt('auth', 'can-i', ...what, `--kubeconfig=${at(`${name}/group/kubeconfig`)}`)).code === 0;
 

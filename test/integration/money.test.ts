@@ -104,10 +104,9 @@ describe('account', () => {
       ['account', 'rewards'],
     ])
       expect(await alone(...args)).toMatchObject({ code: 0, err: '' });
-    expect(await alone('account', 'deposit', '1', '--dry-run')).toMatchObject({
-      code: 0,
-      err: expect.stringContaining('without the genesis file'),
-    });
+    const deposit = ['account', 'deposit', '1', '--dry-run'];
+    expect(await alone(...deposit)).toMatchObject({ code: 2, err: expect.stringContaining('Give --genesis FILE') });
+    expect(await alone(...deposit, '--genesis', join(folder, 'genesis.bin'))).toMatchObject({ code: 0, err: '' });
     expect(await refused(alone('group', 'settlement', '1', '--chain-only'))).toContain('the chain has not accepted it');
     expect(await refused(roastery('account', '--contract', actorKey('stranger').address))).toContain('(WrongChain)');
   });

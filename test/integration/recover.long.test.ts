@@ -195,12 +195,15 @@ test('successors of the recovery keys withdraw a claim, and complete their own',
   await done('complete', ...chain());
   await done('finish', '-f', claim, '--out', at('genesis.bin'), '--one-node', ...chain());
   expect(committeeOf(decodeGenesisFile(readFileSync(at('genesis.bin')))).generation).toBe(2n);
-  // The first genesis file still passes the check of the contracts, with a warning.
-  const environment = { SCS_GENESIS: at('first.bin'), SCS_WALLET_KEY: actorKey('roastery').seed };
-  expect(await symphony(['account', 'deposit', '1', ...chain()], { environment })).toMatchObject({
-    code: 0,
+  const depositWith = (file: string) =>
+    symphony(['account', 'deposit', '1', ...chain()], {
+      environment: { SCS_GENESIS: at(file), SCS_WALLET_KEY: actorKey('roastery').seed },
+    });
+  expect(await depositWith('first.bin')).toMatchObject({
+    code: 1,
     err: expect.stringContaining('generation 2, which your genesis file does not know'),
   });
+  expect(await depositWith('genesis.bin')).toMatchObject({ code: 0 });
 });
 
 test('a seat of another generation or master is refused before it costs the delay', async () => {

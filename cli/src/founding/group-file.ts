@@ -53,6 +53,9 @@ const CONSUMER_FEES = {
   query: { ...FEES, perSizeBand: [1, 16, 128, 1024] },
   shares: { operators: 2500, executors: 1500, verifiers: 750, dividends: 5000, treasury: 250 },
 };
+/** These follow from the fees above (docs/concepts/economics.md, "Choosing the stakes"). */
+export const STAKES = { enterprise: 500, master: 50 };
+const CONSUMER_STAKES = { enterprise: 3000, master: 150 };
 /**
  * This preset requires no stake of people, because a newcomer owns no SYM. Dividends can be claimed
  * for two years, so a person who collects once a year loses nothing.
@@ -183,12 +186,14 @@ export const feesConfigOf = ({ privacy, fees }: GroupFile['policy'], isPilot: bo
 const isDemo = ({ privacy }: GroupFile['policy']): boolean => typeof privacy !== 'string' && privacy['demo'] === true;
 
 /** Returns a group's economy as a genesis config has it. The file's own values override ours. */
-const economyConfigOf = ({ privacy, economy }: GroupFile['policy']): object => {
+const economyConfigOf = ({ policy: { privacy, economy }, chain }: GroupFile): object => {
   const preset = privacy === 'consumer' ? CONSUMER_ECONOMY : undefined;
   // Where people need a stake, each epoch is paid out alone.
   const needsStake = Number(economy?.stakes?.['producer']) > 0;
   return {
     ...economy,
+    // No command sends SYM on the devnet, so a member who joins there could not bond.
+    ...(chain?.network !== 'devnet' && { stakes: { ...(preset ? CONSUMER_STAKES : STAKES), ...economy?.stakes } }),
     dividends: { ...((preset || !needsStake) && QUARTERLY), ...preset?.dividends, ...economy?.dividends },
     ...(preset && { quality: { ...preset.quality, ...economy?.quality } }),
   };
@@ -239,7 +244,7 @@ const configOf = (group: GroupFile, keys: (identity: string) => string): object 
       ...policy,
       privacy: privacyConfigOf(group.policy),
       fees: feesConfigOf(group.policy, isPilot),
-      ...(!isPilot && !isDemo(group.policy) && { economy: economyConfigOf(group.policy) }),
+      ...(!isPilot && !isDemo(group.policy) && { economy: economyConfigOf(group) }),
       windows: { ...WINDOWS, ...policy.windows },
       settlement: { maxTasks: 100, maxDelay: '10m', maxEscrowAge: '5m', ...policy.settlement },
     },

@@ -62,18 +62,6 @@ test('all get the same genesis, and each only its own seat', async () => {
   expect(readdirSync(at('1/keys'))).toEqual(['master-1', 'recovery-1']);
 });
 
-test('with money, only two masters in one home or two recovery keys in one folder give a warning', async () => {
-  const holders = [{ address: `0x${'aa'.repeat(32)}`, allocation: 100_000 }];
-  const money = { profile: 'simulation', chain: { ...GROUP.chain, holders } };
-  const warned = async (operator: number, change: object = {}) =>
-    (await found(operator, { ...money, ...change })).err.split('\n').filter((line) => line.includes('every deposit'));
-  expect(await warned(0)).toEqual([]);
-  cpSync(at('2/keys/recovery-2'), at('0/keys/recovery-2'), { recursive: true });
-  expect(await warned(0)).toEqual([expect.stringContaining('holds 2 recovery keys')]);
-  const homes = [{ masters: [0, 1], namespaces: ['north'] }, GROUP.homes[2]];
-  expect(await warned(2, { homes })).toEqual([expect.stringContaining('masters 0 and 1 share a home')]);
-});
-
 test('each seat has one public file, without a secret, and a second run changes nothing', async () => {
   expect(readdirSync(at('public'))).toEqual(['seat-0.json', 'seat-1.json', 'seat-2.json']);
   const shared = read('public/seat-0.json');

@@ -2,6 +2,7 @@
 import { semanticVersion } from '@scs/protocol/catalogue';
 import { formatEpsilon, formatSym } from '@scs/protocol/core';
 import { genesisDigest, lossUnder, pilotSentences, yearlyMicroRho, type Genesis } from '@scs/protocol/governance';
+import { CHAIN_IDS } from '../founding/group-file.ts';
 import type { Invocation } from '../shell/command.ts';
 import { genesisWarnings } from './warnings.ts';
 
@@ -12,6 +13,9 @@ const describe = (genesis: Genesis): string[] => [
   `digest            ${genesisDigest(genesis)}`,
   `name              ${genesis.name} (protocol version ${genesis.protocolVersion})`,
   `chain             ${genesis.chain ? `id ${genesis.chain.chainId}, contract ${genesis.chain.contract}` : 'none'}`,
+  ...(genesis.chain?.chainId === CHAIN_IDS.testnet
+    ? ["rehearsal         on Aptos' testnet: its coins are worth nothing, and its reset ends the group"]
+    : []),
   `enclaves          ${genesis.enclave.kind}${genesis.enclave.kind === 'simulated' ? ': NOT private against whoever runs the machines' : ''}`,
   ...pilotSentences(genesis).map((sentence) => `profile           ${sentence}`),
   ...genesis.policy.enclave.measurements.map((m) => `measurement       ${withCommit(m, genesis)}`),

@@ -3,7 +3,7 @@ import { stub } from '@scs/client/testing/stubs.ts';
 import { parseSym } from '@scs/protocol/core';
 import { costOfLies } from './cost-of-lies.ts';
 
-const costWith = (enterprise: string, master: string, genesis = {}) =>
+const costWith = (enterprise: string, master: string, genesis: object = { chain: { chainId: 1 } }) =>
   costOfLies(
     stub({
       economy: { stakes: { enterprise: parseSym(enterprise), master: parseSym(master) } },
@@ -27,7 +27,7 @@ test('H4: a first lie costs three tenths of the stake, of which the challenger g
   });
 });
 
-test('G3: without stakes a lie is free, which gets a warning', () => {
+test('G3: without stakes a lie is free, which gets a warning on mainnet', () => {
   expect(costWith('0', '0')).toEqual({
     sections: sentences('enterprise need not bond', 'gets nothing', 'master need not bond', 'lose nothing'),
     warnings: [
@@ -35,6 +35,7 @@ test('G3: without stakes a lie is free, which gets a warning', () => {
     ],
   });
   expect(costWith('0', '7').warnings).toEqual([expect.stringMatching('enterprises no .* economy.stakes.enterprise:')]);
+  expect(costWith('0', '0', { chain: { chainId: 2 } }).warnings).toEqual([]);
 });
 
 test('a pilot says nothing', () =>

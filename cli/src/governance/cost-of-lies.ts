@@ -2,6 +2,7 @@
 import { economyOf, penaltyOf } from '@scs/protocol/economy';
 import { formatSym } from '@scs/protocol/core';
 import { challengePolicy, isPilot, type Genesis, type Policy } from '@scs/protocol/governance';
+import { CHAIN_IDS } from '../founding/group-file.ts';
 
 interface CostOfLies {
   readonly sections: readonly { readonly heading: string; readonly sentences: readonly string[] }[];
@@ -27,7 +28,10 @@ const sentencesOf = (policy: Policy): string[] => {
   ];
 };
 
-/** A pilot has neither stakes nor evidence, which its own description says. */
+/**
+ * A pilot has neither stakes nor evidence, which its own description says. The warning is for a
+ * group on mainnet that an older release founded without stakes, or that voted them away.
+ */
 export const costOfLies = (policy: Policy, genesis: Genesis): CostOfLies => {
   if (isPilot(genesis)) return { sections: [], warnings: [] };
   const { stakes } = economyOf(policy);
@@ -37,7 +41,7 @@ export const costOfLies = (policy: Policy, genesis: Genesis): CostOfLies => {
   return {
     sections: [{ heading: 'What a proven lie costs', sentences: sentencesOf(policy) }],
     warnings:
-      free.length === 0
+      free.length === 0 || genesis.chain?.chainId !== CHAIN_IDS.mainnet
         ? []
         : [
             `Warning: a proven lie costs ${roles} no stake. Set the policy's ${parameters}: see docs/concepts/economics.md#choosing-the-stakes.`,

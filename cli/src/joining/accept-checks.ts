@@ -3,11 +3,10 @@ import { existsSync } from 'node:fs';
 import { MASTERS, QUORUM, waysToAHome } from '@scs/protocol/core';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { proxyFor, reachMaster } from '@scs/runtime';
-import { Ledger } from '@scs/client/cluster';
+import { Ledger, requireSafeContracts } from '@scs/client/cluster';
 import { chainUrlOf, readText, ScsError, SETTINGS_FILE, UsageError } from '@scs/client/core';
 import type { GroupFolder } from '../founding/group-folder.ts';
 import { printGenesis } from '../genesis/print.ts';
-import { checkBeforePaying } from '../money/code-comparison.ts';
 import type { Invocation } from '../shell/command.ts';
 import { confirm } from '../shell/confirm.ts';
 import { checkInviters, invitationDigest, type Invitation } from './invitation.ts';
@@ -25,7 +24,16 @@ export const compareGenesis = async (
   const digestToCompare = invitationDigest(genesis);
   const expected = invocation.text('digest')?.toLowerCase();
   const advice = "Do not join, and tell the group's operator.";
-  if (expected !== undefined && expected !== digest && expected !== digestToCompare)
+  if (expected === undefined && !invocation.ask)
+    throw new UsageError(
+      "There is no terminal at which to compare the group's digest. Give --digest with the one that the operator told you.",
+    );
+  if (expected === digest && digest !== digestToCompare)
+    throw new ScsError(
+      'WrongGenesis',
+      "The genesis' digest does not show whether a replaced master has signed. Give --digest what group invite printed.",
+    );
+  if (expected !== undefined && expected !== digestToCompare)
     throw new ScsError(
       'WrongGenesis',
       `The invitation is to another group, or from masters that were replaced: its digest is ${digestToCompare}. ${advice}`,
@@ -35,13 +43,8 @@ export const compareGenesis = async (
     throw new ScsError('WrongGenesis', `${folder.path} holds another group's genesis. Give --out with a new folder.`);
   if (earlier) checkInviters(genesis, earlier);
   printGenesis(genesis, invocation);
-  if (expected !== undefined && expected !== digestToCompare)
-    invocation.err(
-      "Warning: the genesis' digest does not show whether a replaced master has signed. Give --digest what group invite printed.",
-    );
   if (expected) return;
   invocation.out(`\nCompare this digest with the one that the operator told you in another way: ${digestToCompare}`);
-  if (!invocation.ask) invocation.err('Warning: nobody has compared the digest. In a script, give --digest.');
   await confirm(invocation, 'Are they the same?', `Nothing was made. ${advice}`);
 };
 
@@ -94,7 +97,7 @@ export const checkContracts = async (member: Invocation, genesis: Genesis): Prom
   const ledger = new Ledger(url, genesis, member);
   try {
     await ledger.check();
-    await checkBeforePaying(member, ledger, genesis);
+    await requireSafeContracts(ledger, genesis);
   } catch (cause) {
     if (!(cause instanceof ScsError) || cause.code === 'ContractsUnsafe' || cause.code === 'Interrupted') throw cause;
     unchecked(cause.message);

@@ -10,7 +10,7 @@ import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { certificateOf, replacementCommand, replacementLink } from '@scs/protocol/testing/governance/replacement.ts';
 import { masterKey } from '@scs/protocol/testing/keys.ts';
 import { World } from '@scs/protocol/testing/world.ts';
-import { symphony } from '../testing/cli.ts';
+import { symphony, type RunOptions } from '../testing/cli.ts';
 import { invitationDigest, invitationText, readInvitation, type Invitation } from './invitation.ts';
 
 const genesis = aGenesis();
@@ -26,6 +26,7 @@ const expired: Invitation = {
   genesis: Buffer.from(encodeGenesis(genesis)).toString(),
 };
 const TEXT = invitationText(expired, genesis, masterKey(1).seed);
+const AT_A_TERMINAL = { ask: () => Promise.resolve('y') };
 
 let home: string;
 beforeEach(() => void (home = mkdtempSync(join(tmpdir(), 'scs-invitation-'))));
@@ -34,9 +35,10 @@ const fileWith = (text: string): string => {
   writeFileSync(join(home, 'file'), text);
   return join(home, 'file');
 };
-const joinBy = (text: string, flags: readonly string[] = []) =>
+const joinBy = (text: string, flags: readonly string[] = [], options: RunOptions = AT_A_TERMINAL) =>
   symphony(['join', '--invitation', fileWith(text), '--out', join(home, 'elm'), ...flags], {
     environment: { HOME: home },
+    ...options,
   });
 
 test.each([
@@ -60,9 +62,9 @@ test("another group's folder is left alone", async () => {
   expect((await joinBy(TEXT)).err).toContain("holds another group's genesis");
 });
 
-test('a script is warned unless it gives the digest', async () => {
-  expect((await joinBy(TEXT)).err).toContain('nobody has compared the digest');
-  expect((await joinBy(TEXT, [`--digest=${genesisDigest(genesis)}`])).err).not.toContain('digest');
+test('a script must give the digest', async () => {
+  expect(await joinBy(TEXT, [], {})).toMatchObject({ code: 2, out: '', err: expect.stringContaining('Give --digest') });
+  expect((await joinBy(TEXT, [`--digest=${genesisDigest(genesis)}`], {})).err).toContain('expired at');
 });
 
 describe('P5: after master 1 was replaced', () => {
@@ -84,10 +86,12 @@ describe('P5: after master 1 was replaced', () => {
       "the new key, for a script that has the genesis' digest",
       signedBy(7),
       group,
-      /does not show whether.*expired at/s,
+      /does not show whether a replaced master has signed/,
     ],
   ])('an invitation of %s', async (_, text, digest, message) => {
-    expect((await joinBy(text, [`--digest=${digest}`])).err).toMatch(message);
+    const { err } = await joinBy(text, [`--digest=${digest}`]);
+    expect(err).toMatch(message);
+    expect(err.includes('expired at')).toBe(message.test('expired at'));
   });
 
   test("a member's folder never goes back to the old masters", async () => {

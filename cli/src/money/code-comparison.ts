@@ -5,11 +5,15 @@
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
-import { requireSafeContracts, type Ledger } from '@scs/client/cluster';
-import { groupPointer } from '@scs/client/core';
+import { requireFitToPayInto, type Ledger } from '@scs/client/cluster';
+import { genesisFileOf, groupPointer, ScsError } from '@scs/client/core';
 import { CODE_NOT_COMPARED } from '@scs/proto';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
+import { writePrivate } from '../founding/group-folder.ts';
 import type { Invocation } from '../shell/command.ts';
+
+export const IF_CODE_DIFFERS =
+  'Run group check-code with the release that the group published, and the Aptos CLI that it names. If the code still differs, pay nothing in.';
 
 const CodeComparison = z.object({
   date: z.string(),
@@ -38,13 +42,32 @@ export const comparisonText = ({ date, differences }: CodeComparison): string =>
     ? `The contracts' code equals your own build, as compared on ${date}.`
     : `The contracts' code differs from your own build, as compared on ${date}. ${differences.join(' ')} Other code could take every deposit.`;
 
-/** Call it before paying in. Throws ScsError if the contracts are not safe. */
-export const checkBeforePaying = async (
+/** Returns false in a process without a home. */
+export const keepComparison = async (
   invocation: Invocation,
-  ledger: Ledger,
-  genesis: Genesis | undefined,
-): Promise<void> => {
-  const own = genesis && (await lastComparison(invocation, genesis));
-  const doubts = own?.differences.length === 0 ? [] : [own ? comparisonText(own) : CODE_NOT_COMPARED];
-  return requireSafeContracts(ledger, genesis, invocation.err, doubts);
+  genesis: Genesis,
+  comparison: CodeComparison,
+): Promise<boolean> => {
+  const file = comparisonFile(invocation, genesis);
+  if (file) await writePrivate(file, `${JSON.stringify(comparison)}\n`);
+  return file !== undefined;
+};
+
+export const comparisonNow = ({ now }: Invocation, differences: string[]): CodeComparison => ({
+  date: now().toISOString().slice(0, 10),
+  differences,
+});
+
+/** Call it before paying in. Throws ScsError if the contracts are not safe, or their code is not known to be. */
+export const checkBeforePaying = async (invocation: Invocation, ledger: Ledger, genesis: Genesis): Promise<void> => {
+  const { isCodeCompared } = await requireFitToPayInto(ledger, genesis);
+  if (isCodeCompared) return;
+  const own = await lastComparison(invocation, genesis);
+  if (!own) {
+    // A first `join` has not remembered the group yet.
+    const file = genesisFileOf(invocation);
+    const flags = `${file ? `--genesis ${file} and ` : ''}--chain-url with a node that you trust`;
+    throw new ScsError('CodeNotCompared', `${CODE_NOT_COMPARED} Run it in the release's folder, and give ${flags}.`);
+  }
+  if (own.differences.length > 0) throw new ScsError('OwnBuildDiffers', `${comparisonText(own)} ${IF_CODE_DIFFERS}`);
 };

@@ -113,12 +113,13 @@ export interface OpenedMoney {
 export const openMoney = async (invocation: Invocation<'wallet-secret' | 'contract'>): Promise<OpenedMoney> => {
   const wallet = await openWallet(invocation);
   const { ledger, found } = await openLedger(invocation);
-  return {
-    wallet,
-    ledger,
-    genesis: async () => (found ?? (await openChain(invocation)).found).genesis,
-    checkContracts: () => checkBeforePaying(invocation, ledger, found?.genesis),
+  const genesis = async (): Promise<Genesis> => (found ?? (await openChain(invocation)).found).genesis;
+  const checkContracts = async (): Promise<void> => {
+    // Contracts that name their own masters prove nothing.
+    if (!found) throw new UsageError('Paying in needs the genesis, to check the contracts. Give --genesis FILE.');
+    await checkBeforePaying(invocation, ledger, found.genesis);
   };
+  return { wallet, ledger, genesis, checkContracts };
 };
 
 /** Throws ScsError `AmountInvalid`. */

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { pino } from 'pino';
-import { Ledger, requireSafeContracts } from '@scs/client/cluster';
+import { Ledger, requireFitToPayInto } from '@scs/client/cluster';
 import { readSeed } from '@scs/client/core';
 import { decodeGenesisFile } from '@scs/protocol/log';
 import { errorCode, errorFields, realClock, serveHealth } from '@scs/runtime';
@@ -44,12 +44,8 @@ const run = async (): Promise<void> => {
   const limits = { transactionsPerYear: env.SCS_TRANSACTIONS_PER_YEAR, octasPerDay: env.SCS_APT_PER_DAY };
   using quotas = new Quotas(join(env.SCS_DATA, 'quotas.sqlite'), limits, Date.now);
   const seed = await readSeed(env.SCS_KEYS, 'actor.key');
-  // Immutable contracts need to pass only once.
-  let isChecked = false;
-  const checkContracts = async (): Promise<void> => {
-    if (!isChecked) await requireSafeContracts(ledger, genesis, (line) => logger.warn({}, line));
-    isChecked = true;
-  };
+  // The enterprise has compared the code before its own stake, but a recovery can open at any time.
+  const checkContracts = async (): Promise<void> => void (await requireFitToPayInto(ledger, genesis));
   const sponsor = new Sponsor({ ledger, checkContracts, seed, quotas, minimum: env.SCS_MINIMUM_SYM });
   const tls = readTls(env);
   const server = await serveSponsor(sponsor, tls, { port: env.SCS_PORT }, logger);

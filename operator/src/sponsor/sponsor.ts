@@ -105,7 +105,7 @@ export class Sponsor {
     const [held, [asset]] = await Promise.all([this.#read(request), ledger.view('sym::metadata_address', [])]);
     if (request.asked.action === 'stake')
       await this.#options.checkContracts?.().catch((cause: unknown) => {
-        throw errorCode(cause) === 'ContractsUnsafe'
+        throw ['ContractsUnsafe', 'RecoveryOpen'].includes(errorCode(cause))
           ? new SponsorError('TransactionRefused', 'the contracts are not safe', cause)
           : cause;
       });

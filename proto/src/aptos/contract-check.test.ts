@@ -80,9 +80,8 @@ describe('the check', () => {
     expect(report).toMatchObject({ faults, uncheckedGeneration: 1n });
   });
 
-  test('reads no terms without a genesis, or from unknown code', async () => {
+  test('reads no terms from unknown code', async () => {
     const unreadable = { 'committee::Committee': { keys: 0 } };
-    expect((await check(unreadable, {}, { genesis: undefined })).faults).toEqual([]);
     expect(await check(unreadable, { gitHash: 'devnet-not-aptos' })).toEqual({
       edition: 2,
       faults: ['code'],
@@ -103,7 +102,8 @@ describe('the check', () => {
 
   test('tells missing contracts from a failing node', async () => {
     await expect(check(registry(aPackage('order')))).rejects.toThrow(ContractsMissing);
-    const by = (status: number) => checkPublishedContracts({ aptos: anAptosWith(() => failure(status)), contract });
+    const by = (status: number) =>
+      checkPublishedContracts({ aptos: anAptosWith(() => failure(status)), contract, genesis });
     await expect(by(404)).rejects.toMatchObject({ code: 'ContractMissing', cause: { status: 404 } });
     await expect(by(500)).rejects.toHaveProperty('status', 500);
   });

@@ -22,8 +22,7 @@ import {
 } from './contract-state.ts';
 
 export interface ContractsToCheck extends ContractsAt {
-  /** Without it, only the upgrade policy and the code are checked. */
-  readonly genesis?: Genesis | undefined;
+  readonly genesis: Genesis;
   /** The register's address. By default, a register is checked if it lies beside the contracts. */
   readonly register?: string;
 }
@@ -137,17 +136,17 @@ export const checkPublishedContracts = async (at: ContractsToCheck): Promise<Con
         .filter((name) => name !== BACKING)
         .toSorted()
         .join(' ') === MODULES;
-  const committee = genesis && code && (await readCommittee(at));
+  const committee = code && (await readCommittee(at));
   const passed: Passed = {
     upgrades: wasAlwaysImmutable(scs) && (!order || wasAlwaysImmutable(order)),
     code,
-    ...(genesis && committee && (await compareTerms(at, genesis, committee))),
+    ...(committee && (await compareTerms(at, genesis, committee))),
   };
   const faults = contractFaults.filter((fault) => passed[fault] === false);
   return {
     edition: scs.modules.includes(BACKING) ? 2 : 1,
     faults,
     isCodeCompared,
-    ...(genesis && committee && isLaterThanFile(committee, genesis) && { uncheckedGeneration: committee.generation }),
+    ...(committee && isLaterThanFile(committee, genesis) && { uncheckedGeneration: committee.generation }),
   };
 };

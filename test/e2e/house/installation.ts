@@ -11,6 +11,7 @@ import { applySecrets, namespaceObject } from '../../../tools/demo/system.ts';
 import { localRef } from '../../../tools/images/oci/build-image.ts';
 import { stateFolder } from '../../../tools/scripts/testing/cluster-folders.ts';
 import { shellsIn } from '../../group/pilot-members.ts';
+import { digestIn, enterpriseAddress } from '../../group/told.ts';
 import { CLUSTER } from '../names.ts';
 import { houseRules, LABELS, NAMESPACES } from './rules.ts';
 
@@ -101,12 +102,12 @@ export const prepareHouse = async (kubeconfig: string, group: DemoGroup): Promis
 };
 
 export const admitAlder = async ({ shell, group, kubectl }: House): Promise<void> => {
-  await shell('kubectl symphony group use . && kubectl symphony group invite alder');
+  const digest = digestIn(await shell('kubectl symphony group use . && kubectl symphony group invite alder'));
   await shellsIn(group.folder, kubectl.kubeconfig)(
     'alder',
-    `kubectl symphony join --invitation alder.invitation --compute
+    `kubectl symphony join --invitation alder.invitation --digest ${digest} --compute
     kubectl label --local -f alder/secrets.yaml team=data -o json | kubectl apply --server-side -f -
     cp alder/values.yaml scs/programs/enterprise/group.yaml`,
   );
-  await shell('kubectl symphony group admit alder');
+  await shell(`kubectl symphony group admit alder=${enterpriseAddress(group.folder, 'alder')}`);
 };

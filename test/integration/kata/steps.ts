@@ -8,6 +8,7 @@ import { parseSym } from '@scs/protocol/core';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { call } from '../../../contracts/devnet/testing/devnet.ts';
 import { handOver } from '../../group/seats-page.ts';
+import { digestIn } from '../../group/told.ts';
 import { BLOCKS } from '../../kata/manual-blocks.ts';
 import type { Party, Site } from './site.ts';
 
@@ -139,8 +140,11 @@ export const bondMasters = async (site: Site): Promise<void> => {
 };
 
 export const invite = async ({ operator, institute, alder, birch }: Site): Promise<void> => {
-  await operator.run(BLOCKS.invite);
-  for (const member of [institute, alder, birch]) handOver(`${member.variables['NAME']}.invitation`, operator, member);
+  const digest = digestIn(await operator.run(BLOCKS.invite));
+  for (const member of [institute, alder, birch]) {
+    handOver(`${member.variables['NAME']}.invitation`, operator, member);
+    member.variables['DIGEST'] = digest;
+  }
 };
 
 export const joinAsAnalyst = async (site: Site): Promise<void> => {
@@ -157,7 +161,7 @@ export const joinAsEnterprises = async (site: Site): Promise<void> => {
       'hardware.collateral.mirror': site.mirrors.pods,
     });
     const [, joining, checkCode] = BLOCKS.apply.split('\n');
-    const address = found(/(0x\w{64}) cannot pay/, await refusalOf(enterprise, joining!));
+    const address = found(/with the address (0x\w{64})[^]*CodeNotCompared/, await refusalOf(enterprise, joining!));
     variables['ADDRESS'] = address;
     await enterprise.run(checkCode!);
     await sendSym(site, address, '800');

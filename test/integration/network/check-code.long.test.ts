@@ -99,10 +99,10 @@ const aMemberOf = async (scs: CompiledPackage) => {
   };
 };
 
-test("the release's code passes, and the warning about it ends", async () => {
+test("the release's code passes, and only then takes a deposit", async () => {
   const { check, deposit, doctor } = await aMemberOf(released.scs);
   expect(await doctor()).toMatchObject([{ verdict: 'note', message: expect.stringContaining('group check-code') }]);
-  expect(await deposit()).toMatchObject({ code: 0, err: expect.stringContaining('group check-code') });
+  expect(await deposit()).toMatchObject({ code: 1, err: expect.stringContaining('group check-code') });
   expect(await check()).toMatchObject({
     code: 0,
     out: `scs: 17 of 17 modules are equal.
@@ -126,7 +126,7 @@ test('one changed function is found by its module, though all names and terms fi
   const found = expect.stringContaining('In the package scs, these modules differ: recovery.') as unknown;
   expect(await check()).toMatchObject({ code: 1, err: found, out: 'order: 1 of 1 modules are equal.' });
   expect(await doctor()).toMatchObject([{ verdict: 'wrong', reason: 'OwnBuildDiffers', message: found }]);
-  expect(await deposit()).toMatchObject({ code: 0, err: found });
+  expect(await deposit()).toMatchObject({ code: 1, err: found });
 });
 
 test("a folder in the layout of the Aptos CLI's build serves without that CLI", async () => {

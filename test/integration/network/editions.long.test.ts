@@ -116,7 +116,7 @@ const statusOf = async (name: string): Promise<Task['status']> =>
   (await group.admin.get<TaskObject>({ kind: scpKind('Task'), namespace: 'roastery', name }))?.status;
 /** The escrow must hold 100 SYM after the deposit. */
 const settleATask = async (name: string, deposit = '100'): Promise<void> => {
-  await done('account', 'deposit', deposit);
+  if (deposit !== '0') await done('account', 'deposit', deposit);
   await submit(name);
   const charged = await until(`${name} is settled`, async () => {
     const status = await statusOf(name);
@@ -148,9 +148,15 @@ const openClaim = async (...more: string[]): Promise<void> => {
 test('the first edition shows an open recovery, and settles a Task, which ends it', LIMIT, async () => {
   await publishReleased(publication());
   await startGroup();
+  await done('account', 'deposit', '100');
   await done(...saveLog('log'));
   await openClaim();
-  await settleATask('first');
+  expect(await plugin('account', 'deposit', '1')).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('(RecoveryOpen)'),
+  });
+  await done('account', 'withdraw', '1', '--dry-run');
+  await settleATask('first', '0');
   await until('the claim is void', async () => contractsOf(await metrics())?.recoveryRipensAt === undefined);
   expect(contractFindings(contractsOf(await metrics()))).toMatchObject([
     { mood: 'good' },

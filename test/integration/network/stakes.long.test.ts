@@ -1,11 +1,11 @@
 /**
  * G3, H4: a falsified slice costs its maker stake in the contracts. Masters, Vaults, enclaves, the
- * plugin and the Move VM are real, and the stakes are those of the manual's group.
+ * plugin and the Move VM are real, and the stakes are those of the presets.
  */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { parse } from 'yaml';
+import { STAKES } from '@scs/cli/internal/founding/group-file.ts';
 import type { AccountOutput } from '@scs/cli/internal/money/account-view.ts';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import { Ledger } from '@scs/client/cluster';
@@ -27,17 +27,12 @@ import { startDevnet } from '../../../contracts/devnet/testing/devnet.ts';
 import { setUp } from '../../../contracts/set-up.ts';
 import { ensureKubectl } from '../../../tools/cluster/cluster.ts';
 import { kubectlOf } from '../../../tools/cluster/kubectl.ts';
-import { repository } from '../../../tools/demo/folders.ts';
 import { runSlice as lyingSlice } from '../../e2e/challenges/liar-slice.ts';
 import { serveEnterprise } from '../../group/enterprise.ts';
 import { chartObjects } from '../masters/chart-objects.ts';
 import { InProcessGroup, until } from '../masters/group.ts';
 
 const HOUSEHOLDS = Array.from({ length: 200 }, (_, i) => `h${i}`);
-const manual = readFileSync(join(repository, 'docs/operate/install-full.md'), 'utf8');
-const { stakes } = parse(/^ {2}economy: (.*)/m.exec(manual)![1]!) as {
-  stakes: Record<'enterprise' | 'master', number>;
-};
 
 const aGroup = async () => {
   const policy = aPolicy();
@@ -49,7 +44,7 @@ const aGroup = async () => {
         windows: { ...policy.windows, challengeMs: 300_000, graceMs: policy.windows.executionMs },
         economy: {
           ...DEFAULT_ECONOMY,
-          stakes: { enterprise: parseSym(`${stakes.enterprise}`), master: parseSym(`${stakes.master}`), producer: 0n },
+          stakes: { enterprise: parseSym(`${STAKES.enterprise}`), master: parseSym(`${STAKES.master}`), producer: 0n },
         },
       },
     }),
@@ -178,7 +173,17 @@ test('an invited enterprise bonds its stake as the manual says', { timeout: 900_
   expect(invited).toMatchObject({ code: 0 });
 
   const joinGroup = () =>
-    as('elm', 'join', '--invitation', at('elm.invitation'), '--out', at('elm/group'), '--stake', '800');
+    as(
+      'elm',
+      'join',
+      '--invitation',
+      at('elm.invitation'),
+      '--out',
+      at('elm/group'),
+      '--stake',
+      '800',
+      `--digest=${group.genesisDigest}`,
+    );
   const first = await joinGroup();
   const address = /has applied, with the address (0x\w{64})/.exec(first.out)![1]!;
   expect(first).toMatchObject({ code: 1, err: expect.stringContaining(`${address} cannot pay`) });

@@ -2,6 +2,7 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { commandsOf, handOver, installSeats, yamlOf, type Reader } from '../../group/seats-page.ts';
+import { digestIn } from '../../group/told.ts';
 import { GROUP, POLL, Sites, type Operator } from './sites.ts';
 
 const sites = new Sites();
@@ -23,11 +24,12 @@ const untilAllAreWell = async (): Promise<void> => {
 };
 const addressOf = async (member: Reader, keys: string): Promise<string> =>
   (JSON.parse(await member.run(`cat ${keys}/public.json`)) as { address: string }).address;
+let digest: string;
 const invited = async (operator: Operator, name: string, flags = ''): Promise<Reader> => {
   const member = await sites.party(name);
-  await operator.run(`kubectl symphony group invite ${name} --chain-url ${chainUrl} ${flags}`);
+  digest = digestIn(await operator.run(`kubectl symphony group invite ${name} --chain-url ${chainUrl} ${flags}`));
   handOver(`${name}.invitation`, operator, member);
-  await member.run(`kubectl symphony join --invitation ${name}.invitation`);
+  await member.run(`kubectl symphony join --invitation ${name}.invitation --digest ${digest}`);
   return member;
 };
 
@@ -135,7 +137,7 @@ test('a submitter whose only home is lost moves at once by the guide, and an app
   const homes = `kubectl get actors -o 'jsonpath={.items[?(@.spec.displayName=="dairy")].status.homes}'`;
   await expect.poll(() => south.run(homes), POLL).toBe('[1]');
   handOver('dairy.invitation', south, dairy);
-  const joined = await dairy.run(`exec 2>&1\n${guide('the submitter')}`);
+  const joined = await dairy.run(`exec 2>&1\nDIGEST=${digest}\n${guide('the submitter')}`);
   expect(joined).toContain('dairy is a member already.');
   expect(joined).not.toContain('no home of');
 
@@ -143,7 +145,7 @@ test('a submitter whose only home is lost moves at once by the guide, and an app
   await expect(north.run(admit)).rejects.toThrow('If that cluster is lost, invite it here with --renew');
   await north.run(`kubectl symphony group invite birch --renew --chain-url ${chainUrl}`);
   handOver('birch.invitation', north, birch);
-  const applied = await birch.run('kubectl symphony join --invitation birch.invitation 2>&1');
+  const applied = await birch.run(`kubectl symphony join --invitation birch.invitation --digest ${digest} 2>&1`);
   expect(applied).toContain(`Warning: no master answers at ${addresses[2]}.`);
   await north.run(admit);
   await expect.poll(() => tallies(south), POLL).toBe('1 yes, 0 no;'.repeat(2));

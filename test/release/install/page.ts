@@ -8,6 +8,7 @@ import { repository } from '../../../tools/release/artefact.ts';
 import type { SqlAnswer } from '../../../tools/demo/truth.ts';
 import { expectHazardsNearTruth } from '../../e2e/examples/hospital-fits.ts';
 import { expectStudyNearTruth } from '../../e2e/examples/hospitals.ts';
+import { digestIn, enterpriseAddress } from '../../group/told.ts';
 import type { Party } from './party.ts';
 
 /** Alder and birch share the operator's cluster. Cedar is behind the firewall. */
@@ -44,6 +45,17 @@ export const handOverInvitations = (parties: SomeParties): void => {
   }
 };
 
+const tellDigest = async (parties: SomeParties, invited: string): Promise<void> => {
+  for (const party of Object.values(parties)) await party.run(`DIGEST=${digestIn(invited)}`);
+};
+
+const tellAddresses = async (parties: SomeParties): Promise<void> => {
+  for (const name of READERS['each hospital']!) {
+    const folder = parties[name]?.folder;
+    if (folder) await parties.operator.run(`${name.toUpperCase()}=${enterpriseAddress(folder, name)}`);
+  }
+};
+
 interface PagePart {
   /** The page's path in the repository. The default is the guide for a pilot. */
   readonly path?: string;
@@ -64,7 +76,11 @@ export const followPage = async (
   const part = page.slice(from ? placeOf(from) : 0, until ? placeOf(until) : undefined);
   for (const [, who = '', block = ''] of part.matchAll(/^```sh\n(?:# )?(.*?)\n(.*?)^```/gms)) {
     assert.ok(READERS[who], `nobody is "${who}"`);
-    for (const name of READERS[who]) await parties[name]?.run(block);
+    if (block.includes('group admit')) await tellAddresses(parties);
+    for (const name of READERS[who]) {
+      const printed = await parties[name]?.run(block);
+      if (printed !== undefined && block.includes('group invite')) await tellDigest(parties, printed);
+    }
     handOverInvitations(parties);
   }
 };

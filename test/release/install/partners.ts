@@ -9,6 +9,7 @@ import { parse, stringify } from 'yaml';
 import { version } from '../../../tools/release/artefact.ts';
 import type { Internet } from '../../../tools/cluster/sites/internet.ts';
 import { demoFiles } from '../../../tools/demo/group.ts';
+import { digestIn } from '../../group/told.ts';
 import { assertCountNear, followPage, handOverInvitations, usePublicAddress, type Parties } from './page.ts';
 import type { Party } from './party.ts';
 import { tryPoliciesWithoutProxy } from './policies.ts';
@@ -71,15 +72,15 @@ export const tryPartners = async ({ operator, cedar }: Parties, internet: Intern
   await usePublicAddress(operator);
   await followPage({ operator, cedar }, { until: 'Found the group' });
   const chain = await found(operator);
-  await operator.run(`kubectl symphony group invite cedar --chain-url ${chain}/v1 --days unlimited`);
+  const invited = await operator.run(`kubectl symphony group invite cedar --chain-url ${chain}/v1 --days unlimited`);
   handOverInvitations({ operator, cedar });
   await cedar.run(`
-kubectl symphony join --invitation cedar.invitation --registry $REGISTRY
+kubectl symphony join --invitation cedar.invitation --digest ${digestIn(invited)} --registry $REGISTRY
 kubectl apply --server-side -f kit/crds -f cedar/secrets.yaml
 helm install scs-enterprise scs-enterprise-${version}.tgz -n cedar -f cedar/values.yaml --set simulation=true,slices.anyNode=true`);
-  await operator.run('kubectl symphony group admit cedar');
-
   const address = await addressOf(cedar, 'cedar/keys/enterprise-cedar');
+  await operator.run(`kubectl symphony group admit cedar=${address}`);
+
   await openVault(operator, 'alder', 'cedar', await addressOf(operator, 'demo/keys/enterprise-alder'), 1);
   await openVault(cedar, 'cedar', 'alder', address, 101);
   await operator.run(`export SCS_KEYS=demo/keys/submitter-roastery

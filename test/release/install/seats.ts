@@ -7,6 +7,7 @@ import type { Internet } from '../../../tools/cluster/sites/internet.ts';
 import { version } from '../../../tools/release/artefact.ts';
 import { step } from '../../../tools/scripts/host/progress.ts';
 import { commandsOf, handOver, installSeats, writeYaml } from '../../group/seats-page.ts';
+import { digestIn } from '../../group/told.ts';
 import { assertCountNear } from './page.ts';
 import type { Party } from './party.ts';
 import { pauseExecutors } from './pods.ts';
@@ -80,15 +81,18 @@ const found = async ({ north, south, mill, bakery }: Parties, internet: Internet
 };
 
 const invite = async (operator: Party, member: Party, flags = ''): Promise<void> => {
-  await operator.run(`kubectl symphony group invite ${member.name} --chain-url ${CHAIN_URL} ${flags}`);
+  const invited = await operator.run(`kubectl symphony group invite ${member.name} --chain-url ${CHAIN_URL} ${flags}`);
   handOver(`${member.name}.invitation`, operator, member);
+  await member.run(`DIGEST=${digestIn(invited)}`);
 };
 
 const addMembers = async ({ north, south, alder, mill, bakery }: Parties): Promise<void> => {
   await invite(north, mill, '--submitter');
   await invite(south, bakery, '--submitter');
   for (const analyst of [mill, bakery])
-    await analyst.run('kubectl symphony join --invitation $NAME.invitation\nkubectl symphony account deposit 100');
+    await analyst.run(
+      'kubectl symphony join --invitation $NAME.invitation --digest $DIGEST\nkubectl symphony account deposit 100',
+    );
 
   await invite(north, alder);
   // Within a cluster, a NetworkPolicy sees the pod behind a load balancer's address.
@@ -98,7 +102,7 @@ const addMembers = async ({ north, south, alder, mill, bakery }: Parties): Promi
   ];
   writeYaml(alder, 'site.yaml', { simulation: true, slices: { anyNode: true }, networkPolicy: { masters } });
   await alder.run(`
-kubectl symphony join --invitation alder.invitation --registry $REGISTRY --compute
+kubectl symphony join --invitation alder.invitation --digest $DIGEST --registry $REGISTRY --compute
 kubectl apply --server-side -f alder/secrets.yaml
 helm install scs-enterprise scs-enterprise-${version}.tgz -n alder -f alder/values.yaml -f site.yaml`);
   const address = await addressIn(alder, 'enterprise');

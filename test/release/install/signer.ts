@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { API_VERSION } from '@scs/protocol/resources';
 import { repository, version } from '../../../tools/release/artefact.ts';
+import { digestIn, enterpriseAddress } from '../../group/told.ts';
 import { followPage, handOverInvitations, usePublicAddress } from './page.ts';
 import type { Party } from './party.ts';
 import { denyByDefault, trySignersPolicy } from './policies.ts';
@@ -32,24 +33,26 @@ const TASK = {
   },
 };
 
-const found = async (operator: Party): Promise<void> => {
+/** Returns the digest that the members must give. */
+const found = async (operator: Party): Promise<string> => {
   await copyImages(operator, 'scs-master', 'scs-agent', 'scs-vault', 'scs-enclave-sidecar', 'scs-executor');
   await usePublicAddress(operator);
-  await operator.run(`
+  const printed = await operator.run(`
 kubectl symphony group new -f '${GROUP_FILE}' --registry $REGISTRY
 kubectl apply --server-side -f study/secrets.yaml
 helm install scs scs-${version}.tgz -n scs -f study/values.yaml
 kubectl -n scs wait statefulset --all --for='jsonpath={.status.readyReplicas}=1' --timeout=10m
 kubectl symphony group invite institute --submitter
 kubectl symphony group invite alder`);
+  return digestIn(printed);
 };
 
 const admit = async (operator: Party, alder: Party): Promise<void> => {
   await alder.run(`
-kubectl symphony join --invitation alder.invitation --registry $REGISTRY --compute
+kubectl symphony join --invitation alder.invitation --digest $DIGEST --registry $REGISTRY --compute
 kubectl apply --server-side -f alder/secrets.yaml
 helm install scs-enterprise scs-enterprise-${version}.tgz -n alder -f alder/values.yaml`);
-  await operator.run('kubectl symphony group admit alder');
+  await operator.run(`kubectl symphony group admit alder=${enterpriseAddress(alder.folder, 'alder')}`);
 };
 
 const installSigner = async (institute: Party): Promise<void> => {
@@ -78,7 +81,8 @@ export const trySigner = (release: string, folder: string): Promise<void> =>
     const institute = await inside('institute');
     await Promise.all([operator, alder, institute].map(unpackPlugin));
     await denyByDefault(operator, 'scs', 'alder');
-    await Promise.all([found(operator), copyImages(institute, 'scs-signer')]);
+    const [digest] = await Promise.all([found(operator), copyImages(institute, 'scs-signer')]);
+    for (const member of [alder, institute]) await member.run(`DIGEST=${digest}`);
     handOverInvitations({ operator, alder, institute });
     await followPage({ operator, institute }, { from: 'An analyst joins', until: 'An enterprise joins' });
     await Promise.all([admit(operator, alder).then(() => openVault(alder, ['institute'])), installSigner(institute)]);

@@ -13,7 +13,7 @@ const ALDER = {
   status: { state: 'active' },
 };
 
-test('an operator learns that others have admitted another address under the name', async () => {
+test('a script gives the address, and learns that others have admitted another address under the name', async () => {
   using home = mkdtempDisposableSync(join(tmpdir(), 'scs-admit-'));
   const at = (path: string): string => join(home.path, path);
   const group = (...args: string[]) => symphony(['group', ...args], { environment: { HOME: home.path } });
@@ -25,8 +25,8 @@ test('an operator learns that others have admitted another address under the nam
   writeFileSync(at('kubeconfig'), server.kubeconfig);
   const admit = (applicant: string) => group('admit', applicant, '--kubeconfig', at('kubeconfig'));
 
-  for (const applicant of ['alder', `alder=${ADDRESS}`])
-    expect(await admit(applicant)).toMatchObject({ code: 0, out: 'alder is a member.' });
+  expect(await admit('alder')).toMatchObject({ code: 2, err: expect.stringContaining('give alder=ADDRESS') });
+  expect(await admit(`alder=${ADDRESS}`)).toMatchObject({ code: 0, out: 'alder is a member.' });
   expect(await admit(`alder=0x${'34'.repeat(32)}`)).toMatchObject({
     code: 1,
     out: '',

@@ -85,7 +85,7 @@ const parseApplicant = (argument: string): Applicant => {
 
 /** Finds and shows the applications, and has the operator confirm addresses that were not given. */
 const reviewApplications = async (invocation: Invocation, applicants: readonly Applicant[]): Promise<Application[]> => {
-  const { out, err } = invocation;
+  const { out } = invocation;
   const found = await Promise.all(
     applicants.map(async ({ name, address }) => ({
       application: await applicationOf(invocation, name, address),
@@ -97,10 +97,8 @@ const reviewApplications = async (invocation: Invocation, applicants: readonly A
   for (const { application } of found) if (application) byName.set(application.name, application);
 
   for (const { difference } of byName.values()) out(difference.join('\n  '));
-  if (found.some(({ application, isAddressGiven }) => application && !isAddressGiven)) {
+  if (found.some(({ application, isAddressGiven }) => application && !isAddressGiven))
     await confirm(invocation, 'Are these the addresses that the applicants told you?', 'Nobody was admitted.');
-    if (!invocation.ask) err('Warning: nobody has compared these addresses. In a script, give NAME=ADDRESS.');
-  }
   return [...byName.values()];
 };
 
@@ -118,7 +116,7 @@ export const admit = defineCommand({
   about: `Votes for these enterprises and for closing the epoch, so that they are members at once. Other accepted
 proposals then apply too. If you have only one master's key, a second operator runs the command after you.
 
-Any invited member can apply under a name that is still free. At a terminal, you confirm the addresses. In a script, give them.
+Any invited member can apply under a name that is still free. At a terminal, you confirm the addresses. A script must give them.
 A submitter's new key is admitted only with its address.`,
   options: OPERATOR_OPTIONS,
   arguments: Infinity,
@@ -127,6 +125,11 @@ A submitter's new key is admitted only with its address.`,
     const applicants = invocation.positionals.map(parseApplicant);
     if (applicants.length === 0)
       throw new UsageError('Whom? Give the names; kubectl symphony group proposals lists who has applied.');
+    const unnamed = applicants.find(({ address }) => address === undefined)?.name;
+    if (unnamed !== undefined && !invocation.ask)
+      throw new UsageError(
+        `There is no terminal at which to compare the addresses. Ask ${unnamed} for its own, and give ${unnamed}=ADDRESS.`,
+      );
     const enact = await enactor(invocation);
     const applications = await reviewApplications(invocation, applicants);
     const open = applications.filter(({ isOpen }) => isOpen).map(({ proposal }) => proposal);

@@ -135,12 +135,11 @@ test('the same files and time give the same digest; show says it', async () => {
 });
 
 describe('B1: the example for production', () => {
-  /** Its own enclaves need a vendor's root and real chips. */
+  /** Its own enclaves need a vendor's root and real chips, and mainnet takes no others. */
   const production = (): string =>
-    readFileSync(join(import.meta.dirname, '../../../../examples/production/genesis.yaml'), 'utf8').replace(
-      /^enclave: .*$/m,
-      'enclave: { kind: simulated, root: keys/simulated-root }',
-    );
+    readFileSync(join(import.meta.dirname, '../../../../examples/production/genesis.yaml'), 'utf8')
+      .replace(/^enclave: .*$/m, 'enclave: { kind: simulated, root: keys/simulated-root }')
+      .replace('chainId: 1', 'chainId: 2');
 
   test('builds without a warning, and shows its yearly loss as the demo shows its own', async () => {
     const { code, out, err } = await build(production());

@@ -1,8 +1,10 @@
 /** `genesis build` and `genesis show` (rule G7). */
+import { dirname, resolve } from 'node:path';
 import { genesisFileOf, ScsError, writeOutput } from '@scs/client/core';
 import { semanticVersion } from '@scs/protocol/catalogue';
 import { encodeGenesis } from '@scs/protocol/governance';
 import { loadGenesis } from '@scs/client/cluster';
+import { rehearsalLines, requireFitForMoney } from '../../founding/real-money.ts';
 import { defineCommand } from '../../shell/command.ts';
 import { buildGenesis, readGenesisConfig } from '../../genesis/build.ts';
 import { ALLOW_OPTION, parseAllowOption } from '../../source/allowed.ts';
@@ -23,15 +25,19 @@ bytes. Its digest is in every certificate. Both charts take the file.`,
   run: async (invocation) => {
     const out = invocation.required('out');
     const file = invocation.required('file');
+    const config = await readGenesisConfig(file);
     const genesis = await buildGenesis(
-      await readGenesisConfig(file),
+      config,
       file,
       invocation.texts('measurement'),
       parseAllowOption(invocation.texts('allow')),
       invocation.now(),
     );
+    const keyFolders = [...config.masters, ...config.recoveryKeys].map((path) => resolve(dirname(file), path));
+    requireFitForMoney(genesis, keyFolders);
     await writeOutput(out, encodeGenesis(genesis));
     printGenesis(genesis, invocation);
+    for (const line of rehearsalLines(genesis, keyFolders)) invocation.out(line);
   },
 });
 

@@ -75,16 +75,12 @@ test("the demo's policy pays each epoch out, which the tutorials wait for", asyn
 });
 
 test.each([
-  [{ economy: { stakes: STAKES } }, /costs it 150 SYM of that[^]*gets 30 SYM.*loses 100 %[^]*must bond 50 SYM/, /^$/],
-  [
-    { economy: { stakes: { enterprise: 3000 } } },
-    /costs it 900 SYM[^]*gets 180 SYM[^]*costs it no SYM/,
-    /^Warning: a proven lie costs masters no stake. Set the policy's economy.stakes.master:/,
-  ],
-  [{}, /only its fee[^]*gets nothing/, /^Warning: a proven lie costs enterprises and masters no stake/],
-])('G3: with %j, founders see what a proven lie costs', async (terms, cost, warning) => {
+  [{ economy: { stakes: STAKES } }, /costs it 150 SYM of that[^]*gets 30 SYM.*loses 100 %[^]*must bond 50 SYM/],
+  [{ economy: { stakes: { enterprise: 3000 } } }, /costs it 900 SYM[^]*gets 180 SYM[^]*costs it no SYM/],
+  [{}, /only its fee[^]*gets nothing/],
+])('G3: with %j, founders see what a proven lie costs', async (terms, cost) => {
   const { code, out, err } = await found({ ...MEMBERS, policy: { privacy: 'production', ...terms } });
-  expect([code, out, err]).toEqual([0, expect.stringMatching(cost), expect.stringMatching(warning)]);
+  expect([code, out, err]).toEqual([0, expect.stringMatching(cost), '']);
 });
 
 test('the preset consumer pays quarterly, and one brand can afford the three examples in a quarter', async () => {
@@ -181,17 +177,6 @@ test.each([
   expect((await found({ chain: { network: 'mainnet', urls } })).err).toMatch(warning);
   expect(parse(read('study/values.yaml'))).toHaveProperty('chain', { urls });
 });
-
-test.each(['testnet', 'mainnet'])(
-  'on %s, a founder of a group with money hears what it can take, before it agrees',
-  async (network) => {
-    const chain = { network, urls: ['a', 'b', 'c'].map((name) => `https://${name}.example/v1`) };
-    const { err } = await found({ ...MEMBERS, chain }, { ask: () => Promise.resolve('') });
-    expect(err).toMatch(
-      /all three masters' keys and all three recovery keys.*take every deposit and stake[^]*Nothing was made/,
-    );
-  },
-);
 
 test('other choices do not replace a genesis', async () => {
   await found();

@@ -13,10 +13,10 @@ import {
   REGISTRY_OPTIONS,
   writePrivate,
 } from '../../founding/group-folder.ts';
-import { keyHolderWarnings } from '../../founding/key-holders.ts';
 import { overlapLines } from '../../founding/overlap.ts';
 import { ownHome, type OwnHome } from '../../founding/own-home.ts';
 import { payoutWarnings } from '../../founding/payouts.ts';
+import { rehearsalLines, requireFitForMoney } from '../../founding/real-money.ts';
 import { buildGenesis } from '../../genesis/build.ts';
 import type { GenesisConfig } from '../../genesis/config.ts';
 import { costOfLies } from '../../governance/cost-of-lies.ts';
@@ -82,18 +82,17 @@ const permanentChoices = ({ name, profile, chain }: GroupFile, genesis: Genesis)
   - ${profileChoice}\n`;
 };
 
+const seatKeysIn = (folder: GroupFolder): string[] =>
+  SEATS.flatMap((seat) => [folder.at('keys', `master-${seat}`), folder.at('keys', `recovery-${seat}`)]);
+
 const printForReview = (invocation: Invocation, folder: GroupFolder, group: GroupFile, genesis: Genesis): void => {
   invocation.out(permanentChoices(group, genesis));
   for (const line of overlapLines(genesis)) invocation.out(line);
-  const lies = costOfLies(genesis.policy, genesis);
-  for (const { heading, sentences } of lies.sections) invocation.out(`${[`${heading}:`, ...sentences].join('\n  ')}\n`);
+  for (const { heading, sentences } of costOfLies(genesis.policy, genesis).sections)
+    invocation.out(`${[`${heading}:`, ...sentences].join('\n  ')}\n`);
   printGenesis(genesis, invocation);
-  for (const warning of [
-    ...payoutWarnings(genesis.policy),
-    ...lies.warnings,
-    ...keyHolderWarnings(group, genesis, folder),
-  ])
-    invocation.err(warning);
+  for (const line of rehearsalLines(genesis, seatKeysIn(folder))) invocation.out(line);
+  for (const warning of payoutWarnings(genesis.policy)) invocation.err(warning);
 };
 
 /** Writes the genesis, or checks that the file still describes the one of an earlier run. */
@@ -119,6 +118,7 @@ const ensureGenesis = async (
       'GroupInvalid',
       `Nobody could ever pay a fee. In ${file}, give SYM to chain.holders or a member.`,
     );
+  requireFitForMoney(genesis, seatKeysIn(folder));
   printForReview(invocation, folder, group, genesis);
   if (existing) return existing;
   await confirm(invocation, 'Found this group?', 'Nothing was made.');
@@ -198,7 +198,7 @@ export const groupNew = defineCommand({
 remembers the group. It installs nothing. A second run keeps the keys and the genesis.
 
 If the file lists homes, each operator runs this with its own keys and the others' public keys, and all get the same genesis.
-See docs/operate/seats.md.`,
+Outside a pilot, mainnet takes only such a group, with stakes and hardware enclaves. See docs/operate/seats.md.`,
   options: {
     file: { short: 'f', value: 'FILE', help: "the group's file (see docs/reference/group.md)" },
     out: { value: 'FOLDER', help: "where to write (default: the group's name)" },

@@ -13,14 +13,16 @@ import {
   publishedModule,
   startOrder,
 } from '@scs/contracts/initialize.ts';
-import { PACKAGES } from '@scs/contracts/packages.ts';
+import { PACKAGES, type PackageName } from '@scs/contracts/packages.ts';
 import { chainOf, type Genesis } from '@scs/protocol/governance';
 import { accountOf, Ledger, noChainError, requireSafeContracts, toChainError } from '@scs/client/cluster';
 import { chainUrlOf, readSeed, relayedError, ScsError } from '@scs/client/core';
 import { APT_PER_MASTER, APTOS, FUNDS_TO_PUBLISH, isOnDevnet, packageCode } from '../../founding/contracts.ts';
 import { CHAIN_IDS } from '../../founding/group-file.ts';
 import { OPERATOR_OPTIONS, operatorsGroup } from '../../founding/group-folder.ts';
+import { requireFitForMoney } from '../../founding/real-money.ts';
 import { installedGenesis } from '../../joining/invitation.ts';
+import { comparisonNow, keepComparison } from '../../money/code-comparison.ts';
 import { requiredUrl } from '../../money/money.ts';
 import { defineCommand, type Invocation } from '../../shell/command.ts';
 import { forwardPort, kubectl } from '../../shell/programs.ts';
@@ -65,6 +67,11 @@ const publish = async (
   const { contract } = chainOf(genesis);
   await ledger.check();
   await ledger.catchUp();
+  const unpublished: PackageName[] = [];
+  for (const { name, module } of PACKAGES)
+    if (!(await publishedModule(aptos, contract, module))) unpublished.push(name);
+  const isFounding = unpublished.includes('scs');
+  if (isFounding) requireFitForMoney(genesis, []);
   const isDevnet = await isOnDevnet(ledger, genesis);
   if (isDevnet) await fundOnDevnet(aptos, genesis);
   const unfunded = [];
@@ -72,9 +79,7 @@ const publish = async (
     if ((await ledger.gasBalance(rewardAddress)) === 0n) unfunded.push(rewardAddress);
   // Build all packages first, so that a failing build shows before the user is asked for coins.
   const missing = [];
-  for (const { name, module } of PACKAGES)
-    if (!(await publishedModule(aptos, contract, module)))
-      missing.push({ name, code: await packageCode(invocation, name, genesis, isDevnet) });
+  for (const name of unpublished) missing.push({ name, code: await packageCode(invocation, name, genesis, isDevnet) });
   for (const { name, code } of missing) {
     if ((await ledger.gasBalance(contract)) <= unfunded.length * OCTAS_PER_MASTER)
       throw new ScsError(
@@ -86,8 +91,9 @@ const publish = async (
   }
   await initializeScs({ aptos, publisher, genesis: contractGenesisOf(genesis) });
   await startOrder(aptos, publisher, { contract, register: contract });
-  // The publisher knows its own build, so it needs no warning about it.
-  await requireSafeContracts(ledger, genesis, () => {});
+  await requireSafeContracts(ledger, genesis);
+  // The publisher has just sent its own build, so it need not compare that before it pays in.
+  if (isFounding && !isDevnet) await keepComparison(invocation, genesis, comparisonNow(invocation, []));
   for (const address of unfunded) {
     await ledger.call(seed, { address: '0x1', name: 'aptos_account::transfer', args: [address, OCTAS_PER_MASTER] });
     invocation.out(`A master's gas account, ${address}, has ${APT_PER_MASTER} APT.`);

@@ -201,14 +201,17 @@ const stakeWanted = async (invocation: Invocation<'stake'>, genesis: Genesis): P
 const bondUpTo = async (
   invocation: Invocation,
   ledger: Ledger,
-  { address, seed, name }: Signer,
+  { address, seed, name, genesis }: Signer,
   wanted: bigint,
 ): Promise<void> => {
   await ledger.catchUp();
   const readAt = await ledger.check();
   const missing = wanted - (await readBond(ledger, stakeRoles.enterprise, address, readAt)).bonded;
-  // An earlier run's stake may still be pending.
-  if (missing > 0n) await ledger.call(seed, { name: 'staking::stake', args: [stakeRoles.enterprise, missing] }, readAt);
+  if (missing > 0n) {
+    await checkBeforePaying(invocation, ledger, genesis);
+    // An earlier run's stake may still be pending.
+    await ledger.call(seed, { name: 'staking::stake', args: [stakeRoles.enterprise, missing] }, readAt);
+  }
   const standing = await waitForActor(
     invocation,
     address,
@@ -253,8 +256,7 @@ const applyForMembership = async (
   const { name, address, tlsAuthority } = signer;
   const stake = await stakeWanted(invocation, signer.genesis);
   const ledger = stake > 0n ? await openLedger(invocation) : undefined;
-  if (ledger) await checkBeforePaying(invocation, ledger, signer.genesis);
-  else if (!invocation.text('invitation')) await checkContracts(invocation, signer.genesis);
+  if (!invocation.text('invitation')) await checkContracts(invocation, signer.genesis);
   const enterprise = {
     namespace,
     tlsAuthority,
@@ -285,7 +287,10 @@ Once two masters have voted yes, an enterprise is a member from the end of the e
 namespace and --compute then hold for good, and "group amend" changes its users and chips.`,
   options: {
     invitation: { value: 'FILE', help: 'what "group invite" wrote for you, as an enterprise or a submitter' },
-    digest: { value: 'HEX', help: 'the digest that the operator told you: join only that group, and do not ask' },
+    digest: {
+      value: 'HEX',
+      help: 'the digest that the operator told you: join only that group. A script must give it',
+    },
     out: { value: 'FOLDER', help: 'where to write (default: your name in the invitation)' },
     ...REGISTRY_OPTIONS,
     'new-key': { help: "with a submitter's invitation: make a key that replaces its lost or stolen one" },

@@ -3,9 +3,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { Ledger } from '@scs/client/cluster';
+import type { ScsError } from '@scs/client/core';
 import { testApiServer } from '@scs/client/testing/api-server.ts';
 import { aFolder } from '@scs/client/testing/surroundings.ts';
-import { aPackage, genesis, HONEST, MODULES, registry } from '@scs/proto/testing/published-contracts.ts';
+import { aPackage, genesis, HONEST, MASTERS, MODULES, registry } from '@scs/proto/testing/published-contracts.ts';
 import { chainOf, encodeGenesis } from '@scs/protocol/governance';
 import { contractFindings, ownContractFindings } from '../../doctor/contracts.ts';
 import { checkBeforePaying, comparisonFile } from '../../money/code-comparison.ts';
@@ -23,6 +24,7 @@ const aMember = async (scs = SCS, changes: typeof HONEST = {}, ledger: object = 
   const resources = { ...HONEST, ...changes };
   const node = await testApiServer((path) => {
     const info = { chain_id: chainOf(genesis).chainId, ledger_version: '1', ledger_timestamp: '1', ...ledger };
+    if (path.includes('/tables/')) return { body: MASTERS };
     const [, module] = path.split('/module/');
     if (module) return { body: { bytecode: `0x${hexOf(module).toUpperCase()}` } };
     const type = Object.keys(resources).find((name) => path.endsWith(`::${name}`));
@@ -39,20 +41,23 @@ const aMember = async (scs = SCS, changes: typeof HONEST = {}, ledger: object = 
     symphony(['group', 'check-code', '--genesis', join(home, 'genesis'), ...args], {
       environment: { ...environment, HOME },
     });
-  /** Returns what `doctor` finds, and the warnings before a payment. */
+  /** Returns what `doctor` finds, and the refusal of a payment. */
   const known = async () => {
     const invocation = anInvocation(environment);
-    await checkBeforePaying(invocation, new Ledger(environment.SCS_CHAIN_URL, genesis), genesis);
-    return [await ownContractFindings(invocation, genesis), invocation.said];
+    const refusal = await checkBeforePaying(invocation, new Ledger(environment.SCS_CHAIN_URL, genesis), genesis).then(
+      () => [],
+      ({ code, message }: ScsError) => [code, message],
+    );
+    return [await ownContractFindings(invocation, genesis), refusal];
   };
   return { home, check, known, note: comparisonFile(anInvocation(environment), genesis)! };
 };
 const containing = (text: string): unknown => expect.stringContaining(text);
 
-test('equal code ends the warnings, until the note of it is damaged', async () => {
+test('nobody pays in until the code is found equal, or after the note of it is damaged', async () => {
   const { home, check, known, note } = await aMember();
   const doubt = containing('was not compared');
-  const uncompared = [[{ name: 'contracts', mood: 'waiting', message: doubt }], [doubt]];
+  const uncompared = [[{ name: 'contracts', mood: 'waiting', message: doubt }], ['CodeNotCompared', doubt]];
   expect(await known()).toEqual(uncompared);
   const out = `scs: 17 of 17 modules are equal.\norder: 1 of 1 modules are equal.\n${EQUAL}`;
   expect(await check()).toEqual({ code: 0, out, err: '' });
@@ -70,7 +75,24 @@ test.each([
   const { check, known } = await aMember(scs);
   const message = containing(`as compared on 2026-01-01. ${difference} Other code`);
   expect(await check()).toEqual({ code: 1, out: 'order: 1 of 1 modules are equal.', err: message });
-  expect(await known()).toEqual([[{ name: 'contracts', mood: 'bad', reason: 'OwnBuildDiffers', message }], [message]]);
+  expect(await known()).toEqual([
+    [{ name: 'contracts', mood: 'bad', reason: 'OwnBuildDiffers', message }],
+    ['OwnBuildDiffers', message],
+  ]);
+});
+
+test('nobody pays in during a recovery, or to masters that the genesis file does not know', async () => {
+  const changed = async (type: string, change: object) => {
+    const { check, known } = await aMember(SCS, { [type]: { ...HONEST[type], ...change } });
+    await check();
+    return (await known())[1];
+  };
+  const pending = [{ generation: '1', height: '50', ripens_at: '9' }];
+  expect(await changed('recovery::Recovery', { pending })).toEqual(['RecoveryOpen', containing('withdraw')]);
+  expect(await changed('committee::Committee', { generation: '1' })).toEqual([
+    'ContractsUnsafe',
+    containing('newest file'),
+  ]);
 });
 
 test('a further published module is found, and a register elsewhere is only mentioned', async () => {

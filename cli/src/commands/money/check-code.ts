@@ -7,8 +7,7 @@ import { ScsError } from '@scs/client/core';
 import { unsafeContractsText } from '@scs/proto';
 import { readPackageCode } from '@scs/proto/aptos';
 import { APTOS, isOnDevnet, packageCode } from '../../founding/contracts.ts';
-import { writePrivate } from '../../founding/group-folder.ts';
-import { comparisonFile, comparisonText } from '../../money/code-comparison.ts';
+import { comparisonNow, comparisonText, IF_CODE_DIFFERS, keepComparison } from '../../money/code-comparison.ts';
 import { CHAIN_OPTIONS, openChain } from '../../money/money.ts';
 import { defineCommand } from '../../shell/command.ts';
 
@@ -42,8 +41,8 @@ const { output: _output, ...OPTIONS } = CHAIN_OPTIONS;
 export const groupCheckCode = defineCommand({
   usage: 'kubectl symphony group check-code [--release FOLDER | --build FOLDER]',
   about: `Builds the contracts from your own copy of the release, and compares each module with the chain's, byte for byte. It
-needs git and the Aptos CLI ${APTOS.cli}, but no key. It ends with 1 if a module differs. doctor, deposits and stakes then
-know the outcome, for this user on this machine.`,
+needs git and the Aptos CLI ${APTOS.cli}, but no key. It ends with 1 if a module differs. On Aptos, a deposit or a
+stake needs this comparison once, by the same user on the same machine.`,
   options: {
     release: {
       value: 'FOLDER',
@@ -85,15 +84,13 @@ know the outcome, for this user on this machine.`,
       else invocation.out(`${name}: ${published.size} of ${published.size} modules are equal.`);
     }
 
-    const comparison = { date: invocation.now().toISOString().slice(0, 10), differences };
-    const file = comparisonFile(invocation, genesis);
-    if (file) await writePrivate(file, `${JSON.stringify(comparison)}\n`);
-    else invocation.err('Warning: $HOME is not set, so doctor will not know of this comparison.');
-    if (differences.length > 0)
-      throw new ScsError(
-        'OwnBuildDiffers',
-        `${comparisonText(comparison)} Check that you built the release that the group published, with the Aptos CLI that it names. If so, pay nothing in.`,
+    const comparison = comparisonNow(invocation, differences);
+    if (!(await keepComparison(invocation, genesis, comparison)))
+      invocation.err(
+        'Warning: $HOME is not set, so this comparison is not kept. Set it, and compare again before you pay in.',
       );
+    if (differences.length > 0)
+      throw new ScsError('OwnBuildDiffers', `${comparisonText(comparison)} ${IF_CODE_DIFFERS}`);
     invocation.out(comparisonText(comparison));
   },
 });

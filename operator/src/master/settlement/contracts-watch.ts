@@ -3,13 +3,7 @@
  * for a passed check. A running group only gets a warning, because stopping would save no money.
  */
 import type { Registry } from 'prom-client';
-import {
-  CODE_NOT_COMPARED,
-  contractFaults,
-  openRecoveryText,
-  unsafeContractsText,
-  type ContractReport,
-} from '@scs/proto';
+import { contractFaults, openRecoveryText, unsafeContractsText, type ContractReport } from '@scs/proto';
 import type { RecoveryActivity } from '@scs/proto/aptos';
 import { errorFields, monotonic, type Clock, type Logger } from '@scs/runtime';
 import { instrumentsOf } from '../../kube/metrics.ts';
@@ -85,9 +79,8 @@ export class ContractsWatch {
   async #check(): Promise<void> {
     const { contracts, logger } = this.#options;
     this.#report = await contracts.check();
-    const { faults, isCodeCompared } = this.#report;
+    const { faults } = this.#report;
     if (faults.length > 0) logger.warn({ code: 'ContractsUnsafe' }, unsafeContractsText(faults));
-    else if (!isCodeCompared) logger.warn({}, CODE_NOT_COMPARED);
   }
 
   async #readRecovery(): Promise<void> {

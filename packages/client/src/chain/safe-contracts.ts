@@ -1,11 +1,5 @@
 /** Checks the contracts before money goes in. A withdrawal or a claim never asks (G7). */
-import {
-  CODE_NOT_COMPARED,
-  openRecoveryText,
-  uncheckedMastersText,
-  unsafeContractsText,
-  type ContractReport,
-} from '@scs/proto';
+import { openRecoveryText, uncheckedMastersText, unsafeContractsText, type ContractReport } from '@scs/proto';
 import { checkPublishedContracts, readRecoveryActivity } from '@scs/proto/aptos';
 import type { Genesis } from '@scs/protocol/governance';
 import { ScsError } from '../errors.ts';
@@ -19,7 +13,7 @@ export interface ContractsStanding extends ContractReport {
 }
 
 /** Throws ScsError if the check can't be made. */
-export const examineContracts = (ledger: Ledger, genesis: Genesis | undefined): Promise<ContractsStanding> =>
+export const examineContracts = (ledger: Ledger, genesis: Genesis): Promise<ContractsStanding> =>
   ledger.read('the contracts', async (at) => {
     const report = await checkPublishedContracts({ ...at, genesis });
     if (report.faults.includes('code')) return report;
@@ -27,27 +21,23 @@ export const examineContracts = (ledger: Ledger, genesis: Genesis | undefined): 
     return { ...report, recoveryRipensAt: open?.ripensAt, rotations };
   });
 
-/**
- * Throws ScsError unless the contracts pass. `warn` hears of whatever was not checked. `codeDoubts`
- * are the warnings for code that no release's build can vouch for.
- */
-export const requireSafeContracts = async (
-  ledger: Ledger,
-  genesis: Genesis | undefined,
-  warn: (line: string) => void,
-  codeDoubts: readonly string[] = [CODE_NOT_COMPARED],
-): Promise<void> => {
-  const { faults, isCodeCompared, recoveryRipensAt, uncheckedGeneration } = await examineContracts(ledger, genesis);
-  if (faults.length > 0)
+/** Throws ScsError unless the contracts are what the genesis promises. */
+export const requireSafeContracts = async (ledger: Ledger, genesis: Genesis): Promise<ContractsStanding> => {
+  const standing = await examineContracts(ledger, genesis);
+  if (standing.faults.length > 0)
     throw new ScsError(
       'ContractsUnsafe',
-      `${unsafeContractsText(faults)} Withdraw what you have there, and tell the group's operators.`,
+      `${unsafeContractsText(standing.faults)} Withdraw what you have there, and tell the group's operators.`,
     );
-  if (!genesis)
-    warn(
-      "Warning: without the genesis file, the contracts' masters, recovery keys, delays and supply were not checked.",
-    );
-  if (uncheckedGeneration) warn(`Warning: ${uncheckedMastersText(uncheckedGeneration)}`);
-  if (!isCodeCompared) for (const doubt of codeDoubts) warn(`Warning: ${doubt}`);
-  if (recoveryRipensAt !== undefined) warn(`Warning: ${openRecoveryText(recoveryRipensAt)}`);
+  return standing;
+};
+
+/** As `requireSafeContracts`, and also throws unless the contracts obey known masters whom no recovery contests. */
+export const requireFitToPayInto = async (ledger: Ledger, genesis: Genesis): Promise<ContractsStanding> => {
+  const standing = await requireSafeContracts(ledger, genesis);
+  const { recoveryRipensAt, uncheckedGeneration } = standing;
+  if (recoveryRipensAt !== undefined)
+    throw new ScsError('RecoveryOpen', `${openRecoveryText(recoveryRipensAt)} Pay in once the recovery has ended.`);
+  if (uncheckedGeneration) throw new ScsError('ContractsUnsafe', uncheckedMastersText(uncheckedGeneration));
+  return standing;
 };

@@ -57,4 +57,9 @@ export {
   signRequest,
 } from '../masters/recovery-requests.ts';
 export { lostBlocksWarning, trustedStatus } from '../masters/trusted-status.ts';
-export { examineContracts, requireSafeContracts, type ContractsStanding } from '../chain/safe-contracts.ts';
+export {
+  examineContracts,
+  requireFitToPayInto,
+  requireSafeContracts,
+  type ContractsStanding,
+} from '../chain/safe-contracts.ts';

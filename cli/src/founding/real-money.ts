@@ -1,0 +1,82 @@
+/** Decides whether a genesis can hold real money (rule G7). Mainnet refuses what a testnet only reports. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { ScsError } from '@scs/client/core';
+import { economyOf } from '@scs/protocol/economy';
+import { chainOf, isPilot, type Genesis } from '@scs/protocol/governance';
+import { CHAIN_IDS } from './group-file.ts';
+
+const OWN_OPERATOR = 'Give each master its own operator and home: docs/operate/seats.md.';
+/** A review may take this many execution windows. */
+const REVIEW_WINDOWS = 3;
+
+const sharedCluster = ({ homes }: Genesis): string[] =>
+  homes?.every(({ masters }) => masters.length < 2)
+    ? []
+    : [`One administrator would hold two masters, and could take every deposit and stake. ${OWN_OPERATOR}`];
+
+const keysTogether = (folders: readonly string[], file: string, kind: string): string[] => {
+  const held = folders.filter((folder) => existsSync(join(folder, file)));
+  return held.length < 2
+    ? []
+    : [
+        `${held.length} ${kind} keys are on this machine, in ${held.join(', ')}. Two of them can take every deposit and stake. Have each made and kept by another party.`,
+      ];
+};
+
+const simulatedEnclaves = ({ enclave }: Genesis): string[] =>
+  enclave.kind === 'simulated'
+    ? [
+        'Simulated enclaves let a member falsify the results that it is paid for. Use hardware: docs/operate/hardware.md.',
+      ]
+    : [];
+
+const missingStakes = ({ policy }: Genesis): string[] =>
+  (['enterprise', 'master'] as const)
+    .filter((role) => economyOf(policy).stakes[role] === 0n)
+    .map(
+      (role) =>
+        `A proven lie would cost ${role}s no stake. Set policy.economy.stakes.${role}: docs/concepts/economics.md#choosing-the-stakes.`,
+    );
+
+const earlyWithdrawal = (genesis: Genesis): string[] => {
+  const { windows, settlement } = genesis.policy;
+  const chargedAfterMs =
+    windows.maxTaskMs + windows.challengeMs + settlement.maxDelayMs + REVIEW_WINDOWS * windows.executionMs;
+  return chainOf(genesis).escrowDelaySeconds * 1000n > chargedAfterMs
+    ? []
+    : [
+        `A submitter could withdraw its deposit before it is charged. Set chain.escrowDelay above ${Math.ceil(chargedAfterMs / 60_000)} minutes.`,
+      ];
+};
+
+/** A pilot has no SYM. `keyFolders` are the places of the masters' and recovery keys on this machine. */
+const problemsOn = (network: keyof typeof CHAIN_IDS, genesis: Genesis, keyFolders: readonly string[]): string[] =>
+  genesis.chain?.chainId !== CHAIN_IDS[network] || isPilot(genesis)
+    ? []
+    : [
+        ...sharedCluster(genesis),
+        ...keysTogether(keyFolders, 'durable.key', "masters'"),
+        ...keysTogether(keyFolders, 'recovery.key', 'recovery'),
+        ...simulatedEnclaves(genesis),
+        ...missingStakes(genesis),
+        ...earlyWithdrawal(genesis),
+      ];
+
+const listed = (problems: readonly string[]): string => problems.map((problem) => `\n  - ${problem}`).join('');
+
+/** Throws ScsError for a genesis on mainnet that can't hold money. */
+export const requireFitForMoney = (genesis: Genesis, keyFolders: readonly string[]): void => {
+  const problems = problemsOn('mainnet', genesis, keyFolders);
+  if (problems.length > 0)
+    throw new ScsError(
+      'UnfitForMoney',
+      `This group can't hold real money, so it is not founded on mainnet:${listed(problems)}\nTo rehearse it as it is, use the testnet.`,
+    );
+};
+
+/** Tells the founders of a rehearsal what they must change for the real group. */
+export const rehearsalLines = (genesis: Genesis, keyFolders: readonly string[]): string[] => {
+  const problems = problemsOn('testnet', genesis, keyFolders);
+  return problems.length > 0 ? [`\nMainnet would refuse this group:${listed(problems)}`] : [];
+};
