@@ -2307,6 +2307,9 @@ spec:
                   description: SYM in its pots that wait for a payout. People get at most this of them; see `vault payouts`.
                   type: string
                   maxLength: 32
+                hasProofs:
+                  description: True while a payout can still be collected, with proofs that only it has.
+                  type: boolean
                 lastBackupTime:
                   description: When the newest backup was made, RFC 3339.
                   type: string

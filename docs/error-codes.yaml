@@ -1941,8 +1941,8 @@ topics:
         cause: The Vault has `spec.retired`, so it takes no new receipts.
         fix: Its owner can remove that field.
       AccountMissing:
-        cause: A warning. The receipt was kept, but its person has no wallet, so her earnings may never be paid.
-        fix: Set her wallet with `PUT /v1/account` before the next payout.
+        cause: The receipt was not kept, because its person has no wallet, and her earnings could lapse.
+        fix: Set her wallet with `PUT /v1/account`, and repeat the request. The picture is still there.
       KeyTaken:
         cause: The key belongs to somebody already.
         fix: Make another.

@@ -60,6 +60,8 @@ podLabels: {}
 podAnnotations: {}
 # Let the roles `view`, `edit` and `admin` read Vaults and Slices. This makes a ClusterRole, unless `masters` names Services of this cluster, whose chart has one.
 aggregateClusterRoles: true
+# Refuse to delete a Vault that owes people, or its namespace. This makes admission policies, unless the group is a pilot or `masters` names Services of this cluster. Set false only if you may not make them.
+deletionGuard: true
 # Holders of the Role `scs-vault-owner`, who may change this namespace's Vaults: RBAC subjects such as `{kind: Group, name: data-owners}`.
 # @schema {type: array, maxItems: 200, items: {type: object, required: [kind, name], additionalProperties: false, properties: {kind: {enum: [User, Group, ServiceAccount]}, name: {type: string, minLength: 1}, namespace: {type: string}, apiGroup: {type: string}}}}
 owners: []

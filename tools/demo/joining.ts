@@ -3,7 +3,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Account, Aptos, AptosConfig, Ed25519PrivateKey, Network } from '@aptos-labs/ts-sdk';
 import { economyOf } from '@scs/protocol/economy';
-import { API_VERSION, type Task } from '@scs/protocol/resources';
+import { ALLOW_DELETION, API_VERSION, type Task } from '@scs/protocol/resources';
 import { chainOf } from '@scs/protocol/governance';
 import { installMember } from './cluster-under-test.ts';
 import type { DemoData } from './data.ts';
@@ -183,6 +183,8 @@ export const leaveInOrder = async (scenario: JoiningScenario, task: Task, say: S
   const selector = `--field-selector=spec.address=${group.addressOf(ENTERPRISE)}`;
   await kubectl('wait', 'actors', selector, '--for=jsonpath={.status.state}=left', '--timeout=300s');
   say(`\n$ kubectl get actors\n${(await kubectl('get', 'actors')).trimEnd()}`);
+  // The newcomer's Vault owes only made-up people.
+  await kubectl('annotate', 'namespace', NEWCOMER, '--overwrite', `${ALLOW_DELETION}=true`);
   await kubectl('delete', 'namespace', NEWCOMER, '--wait=false');
   return ended;
 };

@@ -141,3 +141,73 @@ rules:
 {{- $defaults := dict "requests" (dict "cpu" (index . 1) "memory" (index . 2)) "limits" (dict "memory" (index . 3)) -}}
 {{- (first . | default dict).resources | default $defaults | toJson -}}
 {{- end -}}
+
+{{/*
+Refuses to delete a Vault that owes people, or its namespace (K6). A finalizer could not, because a namespace's deletion
+takes the Vault's pod and volumes anyway. Context: a list of the root and the namespace, which is empty for all.
+*/}}
+{{- define "scs.deletionGuard" -}}
+{{- $root := first . }}
+{{- $only := last . }}
+{{- $allowed := "scp.symphony.foundation/allow-deletion" }}
+{{- $targets := list
+  (dict "resource" "vaults" "group" "scp.symphony.foundation" "version" "v1alpha1" "vault" "oldObject" "namespace" "namespaceObject")
+  (dict "resource" "namespaces" "group" "" "version" "v1" "vault" "params" "namespace" "oldObject") }}
+{{- range $targets }}
+{{- $name := print "scs-keep-owing-" .resource (ternary "" (print "-" $only) (empty $only)) }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}
+  {{- include "scs.metadata" $root | nindent 2 }}
+spec:
+  # A missing definition of Vaults must not keep every namespace.
+  failurePolicy: Ignore
+  {{- if eq .vault "params" }}
+  paramKind: { apiVersion: scp.symphony.foundation/v1alpha1, kind: Vault }
+  {{- end }}
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {{ if $only }}{ matchLabels: { kubernetes.io/metadata.name: {{ quote $only }} } }{{ else }}{}{{ end }}
+    objectSelector: {}
+    resourceRules:
+      - apiGroups: [{{ quote .group }}]
+        apiVersions: [{{ .version }}]
+        resources: [{{ .resource }}]
+        operations: [DELETE]
+        scope: "*"
+  variables:
+    - name: vault
+      expression: dyn({{ .vault }})
+    - name: owes
+      expression: variables.vault.?status.?owed.orValue('0') != '0' || variables.vault.?status.?hasProofs.orValue(false)
+    - name: isAllowed
+      expression: >-
+        [variables.vault, dyn({{ .namespace }})].exists(one, one.metadata.?annotations[?'{{ $allowed }}'].orValue('') == 'true')
+    - name: place
+      expression: variables.vault.metadata.name + ' -n ' + variables.vault.metadata.namespace
+  validations:
+    - expression: "!variables.owes || variables.isAllowed"
+      messageExpression: >-
+        'Vault ' + variables.vault.metadata.namespace + '/' + variables.vault.metadata.name + ' owes SYM, and nobody else has the proofs. ' +
+        (variables.vault.?status.?state.orValue('') == 'Retired' ?
+        'Save them with kubectl symphony vault payouts ' + variables.place + ' --proofs > proofs.jsonl, and then run' :
+        'Set its spec.retired, and wait until it is Retired. Only if it can never run again, give its debts up') +
+        ': kubectl annotate vault ' + variables.place + ' {{ $allowed }}=true'
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $name }}
+  {{- include "scs.metadata" $root | nindent 2 }}
+spec:
+  policyName: {{ $name }}
+  {{- if eq .vault "params" }}
+  # Without a namespace, this selects the Vaults of the one that is to be deleted.
+  paramRef: { selector: {}, parameterNotFoundAction: Allow }
+  {{- end }}
+  validationActions: [Deny]
+{{- end }}
+{{- end -}}

@@ -208,4 +208,7 @@ metadata:
 spec:
   policyName: scs-check-sources
   validationActions: [Deny]
+{{- if not (splitList "\n" .Values.genesis | first | fromJson).profile }}
+{{- include "scs.deletionGuard" (list . "") }}
+{{- end }}
 {{- end }}

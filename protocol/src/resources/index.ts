@@ -83,6 +83,7 @@ export {
   DATA_VOLUMES,
   NO_BACKUP,
   RESTORE_BACKUP,
+  ALLOW_DELETION,
   RESTORE_REQUEST,
   PayoutsReport,
   RestoreOutcome,

@@ -226,6 +226,8 @@ export const VaultSpec = z.object({
     .optional()
     .describe('Leaves its tables, takes no receipts, and pays out what it owes. People keep their page and rights.'),
 });
+/** With the value `true` on a Vault or its namespace, the charts' policies let it go although it owes people. */
+export const ALLOW_DELETION = `${GROUP}/allow-deletion`;
 /** Names a request to restore. Each new value starts the Vault again. */
 export const RESTORE_REQUEST = `${GROUP}/restore-request`;
 /**
@@ -275,6 +277,10 @@ export const VaultStatus = z.object({
     .max(32)
     .optional()
     .describe('SYM in its pots that wait for a payout. People get at most this of them; see `vault payouts`.'),
+  hasProofs: z
+    .boolean()
+    .optional()
+    .describe('True while a payout can still be collected, with proofs that only it has.'),
   lastBackupTime: z.string().max(32).optional().describe('When the newest backup was made, RFC 3339.'),
   lastRestore: RestoreOutcome.optional().describe('How the last request to restore ended.'),
   sources: z.array(SourceStatus).max(32).optional().describe('When each source was last read, and what came.'),

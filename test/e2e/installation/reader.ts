@@ -2,7 +2,7 @@
 import { copyFile, mkdtemp, symlink } from 'node:fs/promises';
 import { homedir, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { Task } from '@scs/protocol/resources';
+import { ALLOW_DELETION, type Task } from '@scs/protocol/resources';
 import { ensureKubectl } from '../../../tools/cluster/cluster.ts';
 import { followToEnd } from '../../../tools/demo/scenario.ts';
 import type { Shell } from '../../group/shell-blocks.ts';
@@ -34,8 +34,10 @@ export const closeVaults = async (vault: string, namespaces: readonly string[]):
     if (status?.vaults?.some((asked) => asked.vault.endsWith(`/${vault}`)))
       await followToEnd(system, metadata.name, PATIENCE_MS);
   await Promise.all(
-    namespaces.map((namespace) =>
-      kubectl('delete', 'vault', vault, '-n', namespace, '--ignore-not-found', '--timeout=300s'),
-    ),
+    namespaces.map(async (namespace) => {
+      const target = ['vaults', '-n', namespace, `--field-selector=metadata.name=${vault}`];
+      await kubectl('annotate', ...target, '--overwrite', `${ALLOW_DELETION}=true`);
+      await kubectl('delete', ...target, '--timeout=300s');
+    }),
   );
 };

@@ -96,6 +96,7 @@ const expectCouponFromPhoto = async (): Promise<void> => {
   ] as const) {
     const asks = personAt('alder', subject);
     for (const usage of ['personal', 'marketing']) await asks('PUT', `consents/${usage}`, '{"state":"granted"}');
+    await createWallet(asks, testKey(`${subject} at alder`));
     const photo = await pictureOf(
       [[shop], ['Operated by Orchard Foods Pte Ltd'], ['2026-10-21 09:12'], ['Americano', '5.00'], ['TOTAL', '5.00']],
       1,

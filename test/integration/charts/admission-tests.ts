@@ -306,9 +306,11 @@ describe('a master', () => {
     await master().apply(anActor('false-probe', actorKey('probe').address, ['nobody']));
     await as('roastery').create(aTask('still-mine', roastery));
     await expect(as('stranger').create(aTask('still-not-theirs', roastery))).rejects.toMatchObject(forbidden);
-    // It does not act later, either: no policy reads objects as its parameters.
+    // It does not act later, either: no policy reads Actors as its parameters.
     const policies = installed.rendered.filter(({ kind }) => kind === 'ValidatingAdmissionPolicy');
-    expect(policies.filter(({ spec }) => Object.hasOwn(spec as object, 'paramKind'))).toEqual([]);
+    expect(policies.filter(({ spec }) => Object.hasOwn(spec as object, 'paramKind'))).toMatchObject([
+      { spec: { paramKind: { kind: 'Vault' } } },
+    ]);
   });
 });
 

@@ -69,6 +69,8 @@ describe('objects', () => {
       'scs-check-presenter',
       'scs-check-sources',
       'scs-check-stamp',
+      'scs-keep-owing-namespaces',
+      'scs-keep-owing-vaults',
     ]);
     expect(policies.flatMap((policy) => policy.status?.typeChecking?.expressionWarnings ?? [])).toEqual([]);
   });
@@ -383,6 +385,7 @@ describe.each([
   ['unsigned Tasks', () => import('../crds/unsigned-tests.ts')],
   ["the operator's client", () => import('./kube-client-tests.ts')],
   ["a Vault's objects", () => import('./vault-object-tests.ts')],
+  ['K6: a Vault that owes people', () => import('./owing-vault-tests.ts')],
   ["the signer's chart", () => import('./signer-tests.ts')],
 ])('%s', async (_, declare) => {
   await declare();

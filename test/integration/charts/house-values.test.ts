@@ -141,6 +141,17 @@ test.each([
   expect(await aggregated('aggregateClusterRoles=false')).toEqual([]);
 });
 
+test("K6: an enterprise outside the masters' cluster guards its own namespace's Vaults", async () => {
+  const guarded = async (...set: string[]): Promise<unknown[]> =>
+    (await helm.template('scs-enterprise', { namespace: 'any', set: ['simulation=true', ...set] }))
+      .filter(({ kind }) => kind === 'ValidatingAdmissionPolicy')
+      .map(({ spec }) => spec);
+  const own = { matchConstraints: { namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'any' } } } };
+  const outside = 'masters={192.0.2.1:1,192.0.2.2:1,192.0.2.3:1}';
+  expect(await guarded(outside)).toMatchObject([own, own]);
+  expect([await guarded(), await guarded(outside, 'deletionGuard=false')]).toEqual([[], []]);
+});
+
 test('a default deny changes nothing, because each pod has a policy for both directions', () => {
   const policies = [
     ...objects.filter(({ kind }) => kind === 'NetworkPolicy'),

@@ -147,12 +147,10 @@ test('an erasure leaves exactly what the manual lists, and a restore adds nothin
   await page('PUT', '/v1/consents/training', { state: 'revoked' });
   await page('POST', '/v1/keys', { publicKey: SIGN_IN.publicKey }, SIGN_IN.seed);
   const { document } = await receipts.add({ subject: NAME, name: ERASED.pictureName, content: utf8(ERASED.picture) });
-  await page('PUT', `/v1/receipts/${document}`, {
-    merchant: ERASED.receipt,
-    date: '2025-12-31',
-    total: 1000,
-    items: [],
-  });
+  const correction = { merchant: ERASED.receipt, date: '2025-12-31', total: 1000, items: [] };
+  // Stored receipts may lack a wallet, and then earn under her ID. The API only corrects those.
+  await receipts.keep(NAME, document, correction);
+  await page('PUT', `/v1/receipts/${document}`, correction);
   await vault.closeEpoch();
   await page('PUT', '/v1/account', { publicKey: WALLET.publicKey }, WALLET.seed);
   await plantByTasks(vault);

@@ -61,7 +61,9 @@ export const tryStaging = async (release: string, folder: string): Promise<void>
     for (const command of commands) assert.doesNotMatch(await operator.run(command), /MasterAway/);
     assertCountsNearTruth(await followTutorial(operator));
     // The removal refuses to take a Vault that the reader opened.
-    await operator.run(`if ${removal}; then exit 1; fi; kubectl delete vault patients -n alder`);
+    await operator.run(`if ${removal}; then exit 1; fi
+kubectl annotate vault patients -n alder scp.symphony.foundation/allow-deletion=true
+kubectl delete vault patients -n alder`);
     await operator.run(removal);
     const left = `kubectl --kubeconfig ${operator.site.kubeconfig} get namespaces,clusterroles,crds -o name`;
     assert.doesNotMatch(await operator.run(left), /scs|symphony|alder|club/);

@@ -1,4 +1,5 @@
 /** Removes what the demo made in the user's cluster and registry. In the cluster, that is all that has its label. */
+import { ALLOW_DELETION } from '@scs/protocol/resources';
 import type { Kubectl } from '../../cluster/kubectl.ts';
 import { step } from '../../scripts/host/progress.ts';
 import { BY_DEMO } from '../ownership.ts';
@@ -62,13 +63,10 @@ export const removeDemo = async (kubectl: Kubectl): Promise<string[]> => {
   const images = upload && (await step('deleting the images', () => deleteUpload(upload)));
   const volumes = await releaseVolumes(kubectl);
   await step('deleting the namespaces', async () => {
-    await kubectl(
-      'delete',
-      'namespaces',
-      '-l',
-      `${BY_DEMO},kubernetes.io/metadata.name in (${NAMESPACES.join()})`,
-      WAIT,
-    );
+    const namespaces = ['namespaces', '-l', `${BY_DEMO},kubernetes.io/metadata.name in (${NAMESPACES.join()})`];
+    // The demo's Vaults owe only made-up people.
+    await kubectl('annotate', ...namespaces, '--overwrite', `${ALLOW_DELETION}=true`);
+    await kubectl('delete', ...namespaces, WAIT);
   });
   await step('deleting the policies, roles and resource definitions', async () => {
     await kubectl('delete', `${await clusterWideKinds(kubectl)},customresourcedefinitions`, '-l', BY_DEMO, WAIT);

@@ -28,10 +28,15 @@ const OTHER = testKey('other');
 const DAY_MS = 86_400_000;
 const NOTHING = { pending: '0', held: '0', deferred: '0', lapsed: '0', wallets: [] };
 
-const apiOf = async ({ folder, store, dividends }: PayingVault, sponsor?: SponsorClient) => {
+const apiOf = async ({ folder, store, dividends, receipts }: PayingVault, sponsor?: SponsorClient) => {
   const issuer = await Issuer.make();
   let now = Date.now() - 60_000;
-  const server = await openRights(folder, store, rightsManifest(issuer.jwks), { dividends, sponsor, now: () => now });
+  const server = await openRights(folder, store, rightsManifest(issuer.jwks), {
+    dividends,
+    receipts,
+    sponsor,
+    now: () => now,
+  });
   onTestFinished(() => server.close());
   now += 120_000;
   const signing = (seed: string) => ({ seed, vaultKey: store.keys.publicKey, nonce: `nonce-${++now}`, now });
@@ -81,12 +86,19 @@ test('K6: the enterprise earns by its folders, and never by a receipt without an
   expect(await vault.dividends.ofPerson('ben')).toMatchObject({ pending: 0n, deferred: 0n });
 });
 
-test('K6: a person without a wallet is told so', async () => {
-  const { join, keep, prove } = await aPayingVault();
-  await join('ann');
-  expect((await keep('ann')).warning?.code).toBe('AccountMissing');
-  await prove('ann', ANN.address);
-  expect((await keep('ann')).warning).toBeUndefined();
+test('K6: the API takes a receipt only once its person has a wallet, and still corrects a stored one', async () => {
+  const vault = await aPayingVault();
+  const { as } = await apiOf(vault);
+  await vault.join('ann');
+  const [stored, fresh] = [await vault.keep('ann'), await vault.add('ann')];
+  const keep = ({ document }: { document: string }, total: number) => {
+    const body = JSON.stringify({ date: '2025-12-31', total, items: [] });
+    return as('ann', { method: 'PUT', path: `/v1/receipts/${document}`, body });
+  };
+  expect(await keep(fresh, 7)).toMatchObject({ status: 409, code: 'AccountMissing' });
+  expect(await keep(stored, 8)).toMatchObject({ state: 'kept' });
+  await as('ann', { method: 'PUT', path: '/v1/account', body: JSON.stringify({ publicKey: ANN.publicKey }) }, ANN.seed);
+  expect(await keep(fresh, 7)).toMatchObject({ state: 'kept' });
 });
 
 test('K6, C4: she proves an account after she has earned, erases, and is still paid', async () => {

@@ -26,6 +26,7 @@ import { problems, RequestRefused } from '../rights-api/problem.ts';
 import type { ReceiptCorrection, Fields, Receipt, ReceiptList } from '../rights-api/receipts-api.ts';
 import { hasConsented } from '../store/subjects/consents.ts';
 import type { Sql } from '../store/database/database.ts';
+import { payoutAccountOf } from '../store/dividends/payout-accounts.ts';
 import { documentHash, removeDocument, sealDocument } from '../store/subjects/documents.ts';
 import { UPLOADS } from '../store/receipts/erased-uploads.ts';
 import { expirePictures } from '../store/receipts/pictures.ts';
@@ -35,7 +36,6 @@ import { ReaderQueue, type VerifiedParse } from './reader-queue.ts';
 import { corrected, fieldsOf, isConfident } from './fields.ts';
 import { isKeptAlready, keepReceipt, receiptById, receiptOf, receiptsOf, type ReceiptToKeep } from './receipt-rows.ts';
 import { claimReward, UNSCORED_CLAIMS, type Claimant } from './rewards.ts';
-import { missingWalletWarning } from './missing-wallet.ts';
 import { DAY_MS, saveParseTask, saveVerdicts, sendBatch } from './tasks.ts';
 
 export interface ReceiptsOptions extends StatementSender {
@@ -331,10 +331,16 @@ export class Receipts {
   }
 
   /**
-   * Stores or corrects the receipt's records. Its score remains that of the picture. Throws
-   * RequestRefused and StoreError.
+   * Stores or corrects the receipt's records. Its score remains that of the picture. A Vault that
+   * pays people sets `needsWallet`, because earnings without one can lapse. Throws RequestRefused and
+   * StoreError.
    */
-  async keep(name: string, document: string, correction: ReceiptCorrection): Promise<Receipt> {
+  async keep(
+    name: string,
+    document: string,
+    correction: ReceiptCorrection,
+    { needsWallet = false } = {},
+  ): Promise<Receipt> {
     const tomorrow = new Date(this.#options.now() + DAY_MS).toISOString().slice(0, 10);
     if (correction.date < '1970' || correction.date > tomorrow)
       throw new RequestRefused('RequestInvalid', 'date: must be between 1970 and today.');
@@ -346,10 +352,11 @@ export class Receipts {
       const found = await receiptOf(sql, subject, document);
       if (!found) throw new RequestRefused('NotFound');
       if (this.#options.manifest.retired && found.receipt.state !== 'kept') throw new RequestRefused('VaultRetired');
-      const warning = await missingWalletWarning(sql, subject);
+      if (needsWallet && found.receipt.state !== 'kept' && !(await payoutAccountOf(sql, subject)))
+        throw new RequestRefused('AccountMissing');
       const fields = corrected(found.receipt.fields, correction);
       await this.#claimAndKeep(sql, { id: found.id, subject, fields }, claimant);
-      return { ...(await receiptById(sql, found.id)), ...(warning && { warning }) };
+      return receiptById(sql, found.id);
     });
   }
 

@@ -30,6 +30,10 @@ export const problems = {
     detail: 'A payout waits for your last change of wallet. Let that change finish, or cancel it first.',
   },
   KeyIsWallet: { status: 409, detail: 'This is your wallet’s key, which must not open your data. Make a new key.' },
+  AccountMissing: {
+    status: 409,
+    detail: 'Create your wallet first, so that this receipt can be paid for. Then store it again.',
+  },
   VaultRetired: { status: 409, detail: 'This service is closing, and takes no new receipts.' },
   TooManyKeys: { status: 409, detail: 'No more keys fit. Remove one first.' },
   BodyTooLarge: { status: 413, detail: 'The body is larger than the API needs.' },

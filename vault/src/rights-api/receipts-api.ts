@@ -52,7 +52,6 @@ export const Receipt = z
       score: z.int().optional(),
       amount: BaseUnits.optional(),
     }),
-    warning: z.strictObject({ code: z.literal('AccountMissing'), message: z.string() }).optional(),
     task: z
       .strictObject({ id: z.string(), height: z.string().optional() })
       .meta({ description: 'The parse task, and the block in which the masters verified its evidence.' }),

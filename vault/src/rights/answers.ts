@@ -171,7 +171,9 @@ const forSubject = async (
     case 'addReceipt':
       return receiptsOf(context).add({ subject, name: (query as { name: string }).name, content: body as Uint8Array });
     case 'keepReceipt':
-      return receiptsOf(context).keep(subject, parameter as string, body as ReceiptCorrection);
+      return receiptsOf(context).keep(subject, parameter as string, body as ReceiptCorrection, {
+        needsWallet: context.dividends !== undefined,
+      });
     case 'removeReceipt':
       return receiptsOf(context).remove(subject, parameter as string);
     case 'offers':

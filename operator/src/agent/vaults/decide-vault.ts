@@ -113,7 +113,7 @@ const statusOf = (input: JudgedInput, now: number): VaultStatus => {
   const backupTime = lastBackupTime(backups);
   const lastRestore = health ? health.lastRestore : vault.status?.lastRestore;
   const sources = sourcesOf(input);
-  const { owed } = health?.payouts ?? vault.status ?? {};
+  const { owed, hasProofs } = health?.payouts ?? vault.status ?? {};
   const approvals = health?.rules?.approvals ?? [];
   const waitingRequests = waitingRequestsOf(input);
   const conditions = [
@@ -129,6 +129,7 @@ const statusOf = (input: JudgedInput, now: number): VaultStatus => {
     lastHeartbeatTime: heartbeat(vault.status?.lastHeartbeatTime, now),
     ...(backupTime !== undefined && { lastBackupTime: backupTime }),
     ...(owed !== undefined && { owed }),
+    ...(hasProofs && { hasProofs }),
     ...(lastRestore && { lastRestore }),
     ...(sources.length > 0 && { sources }),
     ...(approvals.length > 0 && { approvals }),

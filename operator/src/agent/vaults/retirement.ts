@@ -1,4 +1,4 @@
-/** The status of a Vault with `spec.retired` (rule K6). Nothing here holds up a deletion. */
+/** The status of a Vault with `spec.retired` (rule K6). The charts' policies hold up a deletion. */
 import type { Diagnosis } from '../pod-diagnosis.ts';
 import type { VaultInput } from './vault-input.ts';
 

@@ -394,7 +394,8 @@ test('K6: a retired Vault leaves once its receipts are scored, keeps its pod, an
     const context = { masters: new WorldMasters(world), genesisDigest: world.genesisDigest, enterprise, healthOf };
     await reconcile(cluster, context, { ...vault, metadata: { ...vault.metadata, uid: 'ab' }, spec });
     seen.push(`${statusIn(cluster).state} ${record().removedAt === undefined ? 'in' : 'out'}`);
-    expect([statusIn(cluster).owed, cluster.find('StatefulSet', 'vault-shoppers')]).toEqual(['1.5', expect.anything()]);
+    expect(statusIn(cluster)).toMatchObject({ owed: '1.5', hasProofs: true });
+    expect(cluster.find('StatefulSet', 'vault-shoppers')).toBeDefined();
   }
   expect(seen).toEqual(['Retiring in', 'Retiring out', 'Retiring out', 'Retired out', 'Registering in']);
 });
