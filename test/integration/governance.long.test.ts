@@ -204,13 +204,14 @@ test('S6: a change adds a domain, and new, resolve and table check use it once i
   await writeFile(at('visits.csv'), 'subject,day,tier,points\nh1,2026-01-02,GOLD,12\n');
   const check = ['table', 'check', at('visits.csv'), '--table', 'retail.loyalty'];
   await writeFile(at('loyalty.yaml'), await plugin(...starter, '--catalogue', ADD_DOMAIN));
-  await expect(plugin('resolve', '-f', at('loyalty.yaml'))).rejects.toThrow('UnknownDomain');
+  await expect(plugin('resolve', '-f', at('loyalty.yaml'))).rejects.toThrow('There is no table retail.loyalty');
   await expect(plugin(...check)).rejects.toThrow('DomainUnknown');
   const tried = await plugin('resolve', '-f', at('loyalty.yaml'), '--catalogue', ADD_DOMAIN, '--vaults', '1,1,1');
 
   await accept('loyalty', '-f', ADD_DOMAIN);
   await accept('close-3', '--close-epoch');
-  await untilSaid(tried, 'resolve', '-f', at('loyalty.yaml'), '--vaults', '1,1,1');
+  const [digests] = /^plan .*\nsemantic version .*/m.exec(tried)!;
+  await untilSaid(digests, 'resolve', '-f', at('loyalty.yaml'), '--vaults', '1,1,1');
   expect(await plugin(...starter)).toContain('card_tier');
   expect(await plugin(...check)).toContain('loyalty.tier');
 });

@@ -28,6 +28,7 @@ const report = (values: TemplateValues, measure?: Measure): string[] => {
   ];
   const ofCell = [groupBy?.column, 'count(*) AS people', measure && 'avg(total) AS mean'];
   return [
+    `-- ${measure ? `Mean ${measure.column} of a person` : 'People'}${groupBy ? ` by ${groupBy.column}` : ''}`,
     'WITH person AS (',
     ...(groupBy ? [`  -- A person with several values of ${groupBy.column} counts under one of them.`] : []),
     ...(measure ? ["  -- A tight limit on a person's total lowers the noise."] : []),
