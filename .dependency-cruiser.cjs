@@ -68,17 +68,6 @@ const usersOfSpecQuery = [
   // An audience's size has the form and the noise of such a query's count.
   '^packages/trial/src/audience\\.ts$',
 ];
-/** The code of `spec.train` and `fit trees`. */
-const olderPredictors = [
-  '^protocol/src/plan/models/(learners|logistic|trees)\\.ts$',
-  '^packages/statistics/src/fit/trees\\.ts$',
-  '^packages/client/src/(spec-train/|(model/older-onnx|printing/print-model)\\.ts$)',
-];
-const usersOfOlderPredictors = [
-  '^protocol/src/(plan/index|plan/models/training|rules/resolution/(compute|model)-plan)\\.ts$',
-  '^packages/statistics/src/fit/statistics\\.ts$',
-  '^packages/client/src/(entry-points/results|model/onnx|printing/print-result|submit/resolve-(compute|task))\\.ts$',
-];
 /** These files meet the logs, stores or results of older releases, and hand them to a folder `legacy`. */
 const usersOfLegacy = [
   'cli/src/genesis/catalogue-file.ts',
@@ -87,6 +76,8 @@ const usersOfLegacy = [
   'operator/src/signer/applied-task.ts',
   'operator/src/signer/records.ts',
   'packages/client/src/fit/joined/answer.ts',
+  'packages/client/src/model/onnx.ts',
+  'packages/client/src/spec-train/onnx.ts',
   'packages/client/src/sql/task-answer.ts',
   'packages/client/src/sql/text-check.ts',
   'packages/client/src/status/task-summary.ts',
@@ -98,6 +89,7 @@ const usersOfLegacy = [
   'protocol/src/log/commands.ts',
   'protocol/src/log/state.ts',
   'protocol/src/plan/index.ts',
+  'protocol/src/plan/models/scoring.ts',
   'protocol/src/plan/models/training.ts',
   'protocol/src/rules/apply.ts',
   'protocol/src/rules/index.ts',
@@ -227,13 +219,6 @@ module.exports = {
       severity: 'error',
       from: { pathNot: [tests, '/spec-query/', ...usersOfSpecQuery] },
       to: { path: '/spec-query/|^packages/client/src/entry-points/query\\.ts$' },
-    },
-    {
-      name: 'older-predictors-get-no-new-user',
-      comment: 'New features build on `fit predictor`.',
-      severity: 'error',
-      from: { pathNot: [tests, ...olderPredictors, ...usersOfOlderPredictors] },
-      to: { path: olderPredictors },
     },
     {
       name: 'legacy-gets-no-new-user',

@@ -156,7 +156,7 @@ spec:
                   description: Account address of the actor who pays. Signing fills it in.
                 usage:
                   description: The usage category that data subjects must have consented to. With spec.sql, the default is analytics. It
-                    is marketing for an audience, and training for a predictor, trees or a lookalike.
+                    is marketing for an audience, and training for a predictor or a lookalike.
                   type: string
                   enum:
                     - personal
@@ -593,7 +593,8 @@ spec:
                                 - logistic
                                 - items
                                 - trees
-                              description: Logistic regression, item-to-item recommendation, or gradient-boosted trees.
+                              description: With items, item-to-item recommendation. A saved model of kind logistic or trees scores, and none is
+                                trained.
                             features:
                               minItems: 1
                               maxItems: 100
@@ -898,9 +899,10 @@ spec:
                             - logistic
                             - items
                             - trees
-                          description: Logistic regression, item-to-item recommendation, or gradient-boosted trees.
+                          description: With items, item-to-item recommendation. A saved model of kind logistic or trees scores, and none is
+                            trained.
                         features:
-                          description: The model’s features; for logistic and trees.
+                          description: Only stored Tasks have it. Use spec.fit.
                           minItems: 1
                           maxItems: 32
                           type: array
@@ -977,7 +979,7 @@ spec:
                               - kind
                               - most
                         label:
-                          description: The label that the model predicts; for logistic and trees.
+                          description: Only stored Tasks have it. Use spec.fit.
                           type: object
                           properties:
                             where:
@@ -1051,19 +1053,18 @@ spec:
                           required:
                             - where
                         items:
-                          description: A query attribute whose buckets are the items; for kind items.
+                          description: A query attribute whose buckets are the items.
                           type: string
                           minLength: 1
                           maxLength: 100
                         rounds:
-                          description: Most rounds; the last of several measures the quality. If absent, 3 for logistic, 2 for items and 6 for
-                            trees.
+                          description: The number of rounds, 1 or 2. The second measures the quality. If absent, 2.
                           type: integer
                           minimum: 1
                           maximum: 16
                           format: int64
                         targetAuc:
-                          description: Training stops when the measured AUC reaches this, such as "0.85".
+                          description: Only stored Tasks have it.
                           type: string
                           maxLength: 5
                           pattern: ^0[.][5-9][0-9]{0,2}$
@@ -1071,8 +1072,7 @@ spec:
                         - kind
                       description: The model that is trained.
                     program:
-                      description: The submitter's own program, which gives what a subject adds to a round's sums in place of the built-in
-                        one.
+                      description: Only stored Tasks have it. Use spec.fit over columns in SQL.
                       type: object
                       properties:
                         digest:
@@ -1139,11 +1139,10 @@ spec:
                         - cox
                         - poisson
                         - predictor
-                      description: A predictor of any label; or linear, logistic, Poisson or Cox regression, gradient-boosted trees, or
-                        Kaplan-Meier curves.
+                      description: A predictor of any label; or linear, logistic, Poisson or Cox regression, or Kaplan-Meier curves. Only
+                        stored Tasks have trees.
                     method:
-                      description: Unusual people get less weight. Without it, a regression's noise goes by its ranges. kubectl symphony
-                        submit and sign fill it in.
+                      description: Unusual people get less weight. Every new regression needs it. kubectl symphony submit and sign fill it in.
                       type: string
                       enum:
                         - weighted
@@ -1192,8 +1191,7 @@ spec:
                       maximum: 1000000000
                       format: int64
                     rounds:
-                      description: The number of rounds. If absent, 8 for a predictor, 6 for trees and a linear model, and 7 for other
-                        regressions.
+                      description: The number of rounds. If absent, 8 for a predictor, 6 for a linear model, and 7 for other regressions.
                       type: integer
                       minimum: 1
                       maximum: 16

@@ -518,8 +518,8 @@ topics:
         cause: The certified Task has no plan.
         fix: Keep the logs and report it, because correct programs never cause this.
       PlanMismatch:
-        cause: The Vault resolves the query to another plan than the masters.
-        fix: Run the same release on both.
+        cause: The Vault resolves the query to another plan than the masters, or the Task is a removed kind of training.
+        fix: Run the same release on both. For a training, use the replacement that the message names.
       NoiseNotShared:
         cause: The Vault's `spec.sharedNoise` was narrowed, and the masters did not have its new offer yet.
         fix: Submit the Task again.
@@ -716,7 +716,7 @@ topics:
         fix: Save the model again from its result.
       LabelsMissing:
         cause: Most subjects do not match `label.known`.
-        fix: Widen it, or score only subjects like those with a label.
+        fix: Score only subjects like those with a label.
       LabelConstant:
         cause: Noise alone explains the count of the rarer label or of the events.
         fix: Change the outcome, or raise the budget.
@@ -2238,7 +2238,7 @@ topics:
         fix: Leave the challenge to another actor.
       NotReplayable:
         cause: |-
-          The Task can't be replayed. It read a picture, or ran in a pilot or under
+          The Task can't be replayed. It read a picture, is a removed kind of training, or ran in a pilot or under
           [an older protocol version](older/data.md#until-the-vote).
         fix: Check it with `kubectl symphony verify` instead.
       DisclosureMissing:
@@ -2766,7 +2766,8 @@ topics:
       OlderRunsOpen:
         cause: |-
           The named Tasks have no result yet, and their plans are of a planner that this release lacks. Release 10 made
-          such plans for audiences, fits, a study's tables and some approved reports.
+          such plans for audiences, fits, a study's tables and some approved reports. Or they are trainings of a removed
+          kind, whose rounds this release can neither run nor replay for a challenge.
         fix: |-
           Before you upgrade, let them end, and the studies and signer's runs that they belong to. Otherwise a run may
           stop with `PlanChanged`, or an owner can't approve a waiting one. Its submitter then asks again.

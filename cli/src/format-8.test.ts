@@ -6,7 +6,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { onnxOf } from '@scs/client/internal/model/older-onnx.ts';
+import { onnxOf } from '@scs/client/internal/spec-train/onnx.ts';
 import { fittedOnnx } from '@scs/client/internal/model/onnx.ts';
 import { readFittedModel } from '@scs/client/tasks';
 import { PLANNER_VERSION } from '@scs/planner/internal/version.ts';

@@ -1,8 +1,14 @@
 import { expect, test } from 'vitest';
-import { range, trainingOf } from '@scs/protocol/plan';
+import { range } from '@scs/protocol/plan';
 import { sealedModelDigest } from '@scs/protocol/task';
 import { digestOf } from '@scs/protocol/testing/keys.ts';
-import { aTrainTask, aWorldForTraining, roundCommand } from '@scs/protocol/testing/rounds.ts';
+import { aGenesis } from '@scs/protocol/testing/genesis.ts';
+import {
+  aCatalogueOfItems,
+  aRecommendationTask,
+  aWorldForTraining,
+  roundCommand,
+} from '@scs/protocol/testing/rounds.ts';
 import { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { parametersOf } from './round.ts';
 import { sealModel } from './sealed-model.ts';
@@ -11,14 +17,17 @@ import { startEnclave } from './testing/enclave.ts';
 import { TestGroup } from './testing/group.ts';
 import { alder } from './testing/three-slices.ts';
 
+/** Three items have six pairs, and a popularity each. */
+const PARAMETERS = 9;
+const aWorldOfItems = () => aWorldForTraining(aGenesis({ catalogue: aCatalogueOfItems() }));
 const unused = (): never => expect.unreachable();
 
 test('I2, H3: a slice starts from the model that its plan names, although the certified spec names none', async () => {
-  const world = aWorldForTraining();
-  const parent = world.submit(aTrainTask());
+  const world = aWorldOfItems();
+  const parent = world.submit(aRecommendationTask());
   const { uid: task, plan: first, spec } = world.task(world.submit(roundCommand(world, parent)));
   const input = { vault: 'alder/shoppers', modelKey: digestOf('key') };
-  const parameters = range(trainingOf(first!.compute)!.features.length + 2);
+  const parameters = range(PARAMETERS);
   const state = { rounds: 1, parameters, memory: [], subjects: { all: 900 }, findings: [] };
   const model = sealModel(state, spec.round!, new Map([[input.vault, input.modelKey]]));
   world.state = world.state.put('model', parent, model);
@@ -39,13 +48,12 @@ test('I2, H3: a slice starts from the model that its plan names, although the ce
 
 test.each<[string, (real: number[]) => number[]]>([
   ['is too short', (real) => real.slice(1)],
-  ['has a weight beyond its range', (real) => real.with(1, 2 ** 30)],
   ['is malformed', (real) => real.with(1, 2 ** 40)],
 ])('B4: a slice fetches no record if the model %s', async (_, forge) => {
-  const trainer = aWorldForTraining();
-  const first = trainer.task(trainer.submit(roundCommand(trainer, trainer.submit(aTrainTask()))));
+  const trainer = aWorldOfItems();
+  const first = trainer.task(trainer.submit(roundCommand(trainer, trainer.submit(aRecommendationTask()))));
   const round = { of: first.spec.round!.of, number: 2 };
-  const parameters = forge(range(trainingOf(first.plan!.compute)!.features.length + 2));
+  const parameters = forge(range(PARAMETERS));
   const state = { rounds: 1, parameters, memory: [], subjects: { all: 900 }, findings: [] };
   const modelKey = digestOf('key');
   const model = sealModel(state, round, new Map([[alder, modelKey]]));

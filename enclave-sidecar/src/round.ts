@@ -6,6 +6,7 @@
 import { decodeRecord } from '@scs/protocol/log';
 import {
   acceptsModel,
+  isTrainable,
   noiseSharesOf,
   roundedSums,
   trainingOf,
@@ -13,6 +14,7 @@ import {
   vectorOf,
   type ModelState,
   type Plan,
+  type PlanTraining,
 } from '@scs/protocol/plan';
 import {
   sealedModelDigest,
@@ -28,6 +30,13 @@ import { EnclaveFault } from './fault.ts';
 import { readLeaf } from './read-leaf.ts';
 import { openModel, sealModel, type ModelKeys } from './sealed-model.ts';
 import type { EnclaveSession } from './session.ts';
+
+/** Throws EnclaveFault PlanUnfit for a removed kind, which masters of a frozen version still dispatch. */
+const trainingToRun = ({ compute }: Plan): PlanTraining | undefined => {
+  const training = trainingOf(compute);
+  if (!training || isTrainable(training)) return training;
+  throw new EnclaveFault('PlanUnfit', 'This kind of training is removed.');
+};
 
 /**
  * Returns the model that the task starts from, or undefined if it has none or the session ends.
@@ -67,7 +76,7 @@ export const parametersOf = async (
   const model = await modelBefore(session, plan, new Map(modelKey ? [[vault, modelKey]] : []));
   session.signal.throwIfAborted();
   const parameters = model?.parameters ?? [];
-  const training = trainingOf(plan.compute);
+  const training = trainingToRun(plan);
   if (!training || acceptsModel(training, plan.compute?.round?.index ?? 0, parameters)) return parameters;
   throw new EnclaveFault('ModelUnfit', 'The aggregator handed on a model that no round of this training can give.');
 };
@@ -100,7 +109,7 @@ export const outcomeOf = async (
   unroundedSums: readonly bigint[],
   payloads: readonly Omit<SlicePayload, 'output'>[],
 ): Promise<AggregateOutcome | undefined> => {
-  const training = trainingOf(plan.compute);
+  const training = trainingToRun(plan);
   const vector = vectorOf(plan);
   const vaults = payloads.length;
   const sums = roundedSums(plan, unroundedSums);

@@ -2,7 +2,15 @@
  * Checks and compiles a plan and allocates its memory, before any record is read. Each refusal here
  * follows from public facts, such as column types and sizes (B4).
  */
-import { acceptsModel, featuresOf, isScoringModel, trainingOf, type Plan, type PlanCompute } from '@scs/protocol/plan';
+import {
+  acceptsModel,
+  featuresOf,
+  isScoringModel,
+  isTrainable,
+  trainingOf,
+  type Plan,
+  type PlanCompute,
+} from '@scs/protocol/plan';
 import { PlanError } from '@scs/protocol/sql';
 import { featureFault, planColumnsFault } from './column-checks.ts';
 import { moduleFault } from './compute/module.ts';
@@ -42,6 +50,9 @@ const hasValidModel = (compute: PlanCompute, parameters: readonly number[] = [])
 const programFault = (execution: ExecutionContext): ExecutorOutcome<never> | undefined => {
   const { compute } = execution.plan;
   if (!compute) return undefined;
+  const training = trainingOf(compute);
+  if (training && (!isTrainable(training) || compute.program.kind === 'module'))
+    return failed('PlanUnfit', 'This kind of training is removed.');
   if (!hasValidModel(compute, execution.files.parameters))
     return failed('ModelUnfit', "The model's parameters are not valid for this plan.");
   if (compute.program.kind === 'module') return moduleFault(execution, compute, compute.program);

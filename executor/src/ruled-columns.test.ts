@@ -30,6 +30,7 @@ const own = OwnAttribute.parse({
   values: ['1'],
   groupable: true,
 });
+const SHELVES = CATEGORIES.slice(0, 3).map((value) => ({ name: value.toLowerCase(), values: [value] }));
 const plain = joinCatalogue();
 const catalogue: Catalogue = {
   ...plain,
@@ -42,6 +43,11 @@ const catalogue: Catalogue = {
       name: 'contacted',
       domain: DOMAIN,
       crossDomain: { from: BRAND, approved: true, why: 'A test.' },
+    },
+    {
+      ...plain.queryAttributes.find(({ name }) => name === 'age')!,
+      name: 'shelf',
+      derivation: { kind: 'bucket', from: 'purchase.commodity', buckets: SHELVES, otherwise: 'other' },
     },
   ],
 };
@@ -149,12 +155,6 @@ const spenders: RowsPlan = {
   ],
   rows: { input: 2, columns: [column('x')] },
 };
-const model = {
-  kind: 'logistic',
-  features: [count('a', is('age', 'old'))],
-  label: { where: is('is_drink', 'true') },
-  rounds: 3,
-};
 
 const TASKS: readonly (readonly [string, TaskBuilder, readonly string[]])[] = [
   ['derived columns', asking({ where: is('size', 'few'), groupBy: 'is_drink' }), ['is_drink', 'size']],
@@ -200,10 +200,10 @@ const TASKS: readonly (readonly [string, TaskBuilder, readonly string[]])[] = [
     aTask().with({
       class: 'train',
       query: undefined,
-      train: { domain: DOMAIN, model },
+      train: { domain: DOMAIN, where: is('age', 'old'), model: { kind: 'items', items: 'shelf' } },
       round: { number: 1, of: 'ab' },
     }),
-    ['age', 'is_drink'],
+    ['age', 'shelf'],
   ],
 ];
 

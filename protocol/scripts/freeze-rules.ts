@@ -16,6 +16,7 @@ const COMMIT = '10a6ce59c';
 const ENTRY = "export const load = () => require('frozen-exports');";
 const EXPORTS = `
   export { State } from './log/state.ts';
+  export { roundOf, roundRho, roundSums, trainingStep } from './plan/models/training.ts';
   export { apply } from './rules/apply.ts';
   export { resolveTerms } from './rules/classes/task-classes.ts';
   export { nextCommands } from './rules/due.ts';

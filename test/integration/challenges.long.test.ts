@@ -10,7 +10,7 @@ import { encodeGenesis } from '@scs/protocol/governance';
 import { API_VERSION, type Challenge } from '@scs/protocol/resources';
 import { enterprises } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
-import { aTrainTask, FOR_TRAINING } from '@scs/protocol/testing/rounds.ts';
+import { aCatalogueOfItems, aRecommendationTask, FOR_TRAINING } from '@scs/protocol/testing/rounds.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { generateSealKey } from '@scs/proto';
 import { writeKeyFolder } from '@scs/client/internal/keys/key-folder.ts';
@@ -66,7 +66,8 @@ const spent = (store: VaultStore) =>
 beforeAll(async () => {
   const made = await aFolder();
   folder = made.folder;
-  group = await InProcessGroup.start('challenges');
+  const catalogue = aCatalogueOfItems();
+  group = await InProcessGroup.start('challenges', undefined, undefined, { catalogue });
   stops.push(made.remove, () => group.stop());
   await Promise.all([0, 1, 2].map((i) => group.startMaster(i)));
   kubeconfig = group.plane.user('roastery', ['system:masters']);
@@ -82,7 +83,7 @@ beforeAll(async () => {
   );
   const consents = HOUSEHOLDS.map((subject) => ({ ...granted(subject), usage: 'training' as const }));
   for (const name of enterprises) {
-    const store = await openStore(at(name), { vault: `${name}/shoppers` });
+    const store = await openStore(at(name), { vault: `${name}/shoppers`, catalogue });
     await fill(store, purchases, consents);
     stores.set(name, store);
     stops.push(() => store.close(), await serveEnterprise(group, store, FOR_TRAINING, fault.reject));
@@ -113,7 +114,7 @@ test('H3, H5: honest work replays after an erasure, at no cost in privacy, and t
 });
 
 test('H2: a round replays from the model that it started with', async () => {
-  await submit('tea', aTrainTask({ rounds: 2 }).epsilon('0.9'));
+  await submit('tea', aRecommendationTask().epsilon('0.9'));
   expect(await challenge('tea', '--round', '2')).toMatch(
     /not_confirmed +The replay of alder.*birch.*cedar.* byte for byte/,
   );

@@ -12,6 +12,7 @@ import { aCatalogue } from '@scs/protocol/testing/genesis.ts';
 import type { TaskChanges } from '@scs/console/internal/api.ts';
 import { formatSym, fromHex, parseSym } from '@scs/protocol/core';
 import { testKey } from '@scs/protocol/testing/keys.ts';
+import { aRecommendationTask } from '@scs/protocol/testing/rounds.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { startDevnet } from '../../contracts/devnet/testing/devnet.ts';
 import { publishScs } from '../../contracts/publish.ts';
@@ -84,6 +85,8 @@ test('K1, B4, S2: price, noise and budget follow the form, and the manifest is o
 });
 
 test('a template is submitted by keyboard', async () => {
+  // A later test opens this training, once its rounds have run.
+  await system.submit('model-groups', aRecommendationTask());
   const name = 'eligibility-coffee';
   const tabTo = async (text: string): Promise<void> => {
     for (
@@ -203,20 +206,18 @@ test('of a result of 4,096 numbers, the only one that is shown is drawn, and so 
   ]);
 });
 
-test('I1: a training has its card and its files, fills the form again, and is listed once', async () => {
+test('I1: a training has its card and its files, and is listed once', async () => {
   const name = await openTask('model-');
-  await expectText(card('Model card'), /logistic regression.*about \d+/s);
+  await expectText(card('Model card'), /item-to-item recommendation.*about \d+/s);
   await unfold('Proof');
   await expectText(card('Proof'), /checks hold.*enclaves are simulated.*Round 1/s);
   await unfold('Timeline');
   await expectText(page.getByRole('list', { name: 'Rounds' }), `${name}-round-01`);
   await expectUsable('model');
   expect((await downloaded(button('JSON'))).toString()).toBe(await system.command(['result', name, '-o', 'json']));
-  expect((await downloaded(button('ONNX'))).toString('latin1')).toContain('Sigmoid');
-  await activate(button('Edit and ask again'));
-  await expectText(card('What to expect'), `This was submitted already, as ${name}`);
+  expect((await downloaded(button('ONNX'))).toString('latin1')).toContain('towards');
   await go('tasks');
-  await expectText(page, 'Model for coffee');
+  await expectText(page, name);
   expect(await page.locator(`a[href*="${name}"]`).count()).toBe(1);
   await expectUsable('tasks');
 });

@@ -7,11 +7,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { encodeGenesis } from '@scs/protocol/governance';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
-import { moduleDigest } from '@scs/protocol/rules';
 import { enterprises } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, digestOf } from '@scs/protocol/testing/keys.ts';
-import { aModule } from '@scs/protocol/testing/modules.ts';
-import { aTrainTask, FOR_TRAINING } from '@scs/protocol/testing/rounds.ts';
+import { aCatalogueOfItems, aRecommendationTask, FOR_TRAINING } from '@scs/protocol/testing/rounds.ts';
 import { generateSealKey } from '@scs/proto';
 import { decodeBundle } from '@scs/client/internal/verify/bundle.ts';
 import { writeKeyFolder } from '@scs/client/internal/keys/key-folder.ts';
@@ -35,15 +33,6 @@ const basket = (i: number): string[] => [
   ...(i % 6 >= 3 === (i % 11 !== 0) ? ['TEAS'] : []),
 ];
 
-/** Counts each subject for both labels, and gives 3,000 times the round as its first number. */
-const code = aModule(`(i32.store (i32.const 36) (i32.const 700)) (i32.store (i32.const 40) (i32.const 700))
-  (i32.store (i32.const 0) (i32.mul (i32.load (i32.const 1024)) (i32.const 3000)))`);
-const withOwnProgram = () => {
-  const task = aTrainTask({ rounds: 2 }).epsilon('0.3');
-  const program = { digest: moduleDigest(code), inputs: ['product_group'], fuel: 1000, mostRecords: 16 };
-  return task.with({ train: { ...task.spec().train, program }, module: Buffer.from(code).toString('base64') });
-};
-
 let group: InProcessGroup;
 let folder: string;
 let kubeconfig: string;
@@ -62,7 +51,7 @@ const plugin = async (...args: string[]): Promise<string> => {
 };
 const tasks = async (): Promise<TaskObject[]> =>
   (await group.admin.list<TaskObject>(scpKind('Task'), { namespace: 'roastery' })).items;
-const submit = async (name: string, task = aTrainTask()): Promise<void> => {
+const submit = async (name: string, task = aRecommendationTask()): Promise<void> => {
   const { resultKey: _, ...spec } = task.spec();
   await writeFile(at('task.yaml'), JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name }, spec }));
   await until('the task is created', () => plugin('submit', '-f', at('task.yaml'), '--keys', at('keys')), 30_000);
@@ -94,7 +83,8 @@ const resultOf = (round: VerifyInput | undefined) =>
 beforeAll(async () => {
   const made = await aFolder();
   folder = made.folder;
-  group = await InProcessGroup.start('training');
+  const catalogue = aCatalogueOfItems();
+  group = await InProcessGroup.start('training', undefined, undefined, { catalogue });
   stops.push(made.remove, () => group.stop());
   await Promise.all([0, 1, 2].map((i) => group.startMaster(i)));
   kubeconfig = group.plane.user('roastery', ['system:masters']);
@@ -108,14 +98,13 @@ beforeAll(async () => {
   const purchases = HOUSEHOLDS.flatMap((i) => basket(i).map((commodity) => ({ ...bought(`h${i}`), commodity })));
   const consents = HOUSEHOLDS.map((i) => ({ ...granted(`h${i}`), usage: 'training' as const }));
   for (const name of enterprises) {
-    const store = await openStore(at(name), { vault: `${name}/shoppers` });
+    const store = await openStore(at(name), { vault: `${name}/shoppers`, catalogue });
     await fill(store, purchases, consents);
     stops.push(() => store.close(), await serveEnterprise(group, store, FOR_TRAINING, fault.reject));
   }
-  await submit('tea', aTrainTask().epsilon('0.9'));
-  await submit('own', withOwnProgram());
-  await submit('few-round-01', aTrainTask().maxFee('1'));
-  await submit('few', aTrainTask().epsilon('0.3').minimum(5_000));
+  await submit('tea', aRecommendationTask().epsilon('0.9'));
+  await submit('few-round-01', aRecommendationTask().maxFee('1'));
+  await submit('few', aRecommendationTask().epsilon('0.3').minimum(5_000));
   // I2: no enclave outlives its round, and a master that starts again has the model from its log.
   await Promise.race([
     until('a second round', async () => (await tasks()).some(({ spec }) => spec?.round?.number === 2)),
@@ -124,7 +113,7 @@ beforeAll(async () => {
   const proposer = group.holder() ?? 0;
   await group.stopMaster(proposer);
   await group.startMaster(proposer);
-  await Promise.all(['tea', 'few', 'own'].map(untilStopped));
+  await Promise.all(['tea', 'few'].map(untilStopped));
   // A parent's status may be written before that of its round.
   await until('each Task shows its outcome', async () =>
     (await tasks()).every(({ status }) => status?.result ?? status?.reason),
@@ -143,33 +132,20 @@ test('I1: each round is a Task beneath its parent, also where its name is taken,
     status?.training?.round,
   ]);
   expect(listed).toEqual([
-    ['few', undefined, '1/3'],
+    ['few', undefined, '1/2'],
     ['few-round-01', undefined, undefined],
-    [expect.stringMatching(/^few-round-01-[0-9a-f]{6}$/), 'few', '1/3'],
-    ['own', undefined, '2/2'],
-    ['own-round-01', 'own', '1/2'],
-    ['own-round-02', 'own', '2/2'],
-    ['tea', undefined, '3/3'],
-    ['tea-round-01', 'tea', '1/3'],
-    ['tea-round-02', 'tea', '2/3'],
-    ['tea-round-03', 'tea', '3/3'],
+    [expect.stringMatching(/^few-round-01-[0-9a-f]{6}$/), 'few', '1/2'],
+    ['tea', undefined, '2/2'],
+    ['tea-round-01', 'tea', '1/2'],
+    ['tea-round-02', 'tea', '2/2'],
   ]);
-  expect(await plugin('status', 'task/tea')).toMatch(
-    /rounds +tea-round-01 +verified, .*\n +tea-round-02 .*\n +tea-round-03 /,
-  );
+  expect(await plugin('status', 'task/tea')).toMatch(/rounds +tea-round-01 +verified, .*\n +tea-round-02 /);
 });
 
-test('I2: the last round measures the model that the rounds before it learned', async () => {
+test('I2: the last round measures the model that the round before it learned', async () => {
   const model = resultOf((await saved('tea')).rounds.at(-1))?.model;
-  expect(model).toMatchObject({ rounds: 3, quality: { metric: 'auc', after: 2 } });
-  expect(model?.quality?.value).toBeGreaterThan(750);
-});
-
-test("T1: the submitter's own program computes the sums of each round", async () => {
-  const { parent, rounds } = await saved('own');
-  const firsts = rounds.map((round) => Number(resultOf(round)?.vector?.values?.[0]) / (3000 * 3 * HOUSEHOLDS.length));
-  expect(firsts).toEqual([expect.closeTo(0, 0), expect.closeTo(1, 0)]);
-  expect(failedChecks(verifyTraining(parent, rounds))).toEqual([]);
+  expect(model).toMatchObject({ rounds: 2, quality: { metric: 'recall', after: 1 } });
+  expect(model?.subjects.all).toBeCloseTo(3 * HOUSEHOLDS.length, -2);
 });
 
 test('S5: of fewer subjects than the minimum there is no model, no sum, and no second round', async () => {
@@ -185,21 +161,19 @@ test('I2: verify holds over the chain of rounds, from the cluster and from a fil
   const { parent, rounds } = await saved('tea');
   for (const source of [['task/tea'], ['-f', at('tea.json')]])
     expect(await plugin('verify', ...source, '--keys', at('keys'))).toMatch(/ok +rounds .*\nok +model /);
-  const [first, second, third] = rounds as [VerifyInput, VerifyInput, VerifyInput];
+  const [first, second] = rounds as [VerifyInput, VerifyInput];
   const broken = (given: VerifyInput[], task = parent) =>
     failedChecks(verifyTraining(task, given)).map(({ name }) => name);
-  expect(broken([first, third])).toEqual(['rounds', 'model']);
-  expect(broken([first, second])).toEqual(['rounds']);
+  expect(broken([second])).toEqual(['rounds', 'model']);
+  expect(broken([first])).toEqual(['rounds']);
   expect(broken(rounds, { ...parent, spec: { ...parent.spec, resultKey: digestOf('another') } })).toEqual(['rounds']);
-  const result = resultOf(third)!;
+  const result = resultOf(second)!;
   const model = { ...result.model!, parameters: result.model!.parameters.map((parameter) => parameter + 1) };
-  expect(broken([first, second, { ...third, opening: { kind: 'opened', result: { ...result, model } } }])).toEqual([
-    'model',
-  ]);
+  expect(broken([first, { ...second, opening: { kind: 'opened', result: { ...result, model } } }])).toEqual(['model']);
 });
 
 test("I2: result and verify of a training work after its rounds' Tasks are deleted", async () => {
-  const before = await plugin('result', 'task/tea', '--keys', at('keys'), '-o', 'model');
+  const before = await plugin('result', 'task/tea', '--keys', at('keys'), '-o', 'model', '--item', 'tea');
   const all = await tasks();
   const parent = all.find(({ metadata }) => metadata.name === 'tea')!.metadata.uid;
   const rounds = all.filter(({ spec }) => spec?.round?.of === parent).map(({ metadata }) => metadata.name);
@@ -212,9 +186,9 @@ test("I2: result and verify of a training work after its rounds' Tasks are delet
   // A result that an earlier release wrote goes with its round, and the masters write it again.
   await group.admin.delete(resultOfRound(rounds[0]!));
   for (const name of rounds) await group.admin.delete({ kind: scpKind('Task'), namespace: 'roastery', name });
-  expect(await until('the result', () => plugin('result', 'task/tea', '--keys', at('keys'), '-o', 'model'))).toBe(
-    before,
-  );
+  expect(
+    await until('the result', () => plugin('result', 'task/tea', '--keys', at('keys'), '-o', 'model', '--item', 'tea')),
+  ).toBe(before);
   await plugin('result', 'task/tea', '--save', at('tea.json'));
   for (const source of [['task/tea'], ['-f', at('tea.json')]])
     expect(await plugin('verify', ...source, '--keys', at('keys'))).toMatch(/ok +rounds .*\nok +model /);

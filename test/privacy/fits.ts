@@ -11,14 +11,10 @@ const SQL = `SELECT subject, bool_or(age_group = 'under_45') AS young, bool_or(s
 
 const FITS: readonly FitSpec[] = [
   { kind: 'survival', time: 'lines', event: 'young', by: 'soap' },
-  { kind: 'cox', time: 'lines', event: 'young', rounds: 4 },
-  { kind: 'linear', label: 'lines' },
-  { kind: 'logistic', label: 'young' },
   { kind: 'cox', method: 'weighted', revision: 2, time: 'lines', event: 'young', rounds: 4 },
   { kind: 'linear', method: 'weighted', revision: 2, label: 'lines', rounds: 4 },
   { kind: 'logistic', method: 'weighted', revision: 2, formula: 'young ~ soap * lines', risks: 'soap', rounds: 4 },
   { kind: 'poisson', method: 'weighted', revision: 2, label: 'lines', rounds: 4 },
-  { kind: 'trees', label: 'young', rounds: 4 },
   { kind: 'predictor', label: 'young', rounds: 5 },
   { kind: 'predictor', label: 'lines', rounds: 4 },
 ];
@@ -26,6 +22,6 @@ const FITS: readonly FitSpec[] = [
 const postgres = await loadPostgres();
 export const fits: readonly AuditQuestion[] = FITS.map((asked) => {
   const { fit, plan } = planFit({ text: SQL, name: 'statement' }, asked, aCatalogueWithShelves(), postgres);
-  const task = aTrainTask().with({ train: undefined, fit, sql: SQL, sqlPlan: encodeSqlPlan(plan) });
-  return { title: `a ${fit.method ? 'weighted ' : ''}fit of kind ${fit.kind}`, task, event: 'nothing' };
+  const task = aTrainTask().with({ fit, sql: SQL, sqlPlan: encodeSqlPlan(plan) });
+  return { title: `a fit of kind ${fit.kind}`, task, event: 'nothing' };
 });

@@ -38,13 +38,7 @@ const asked = (...during: readonly SubjectEvent[]): readonly AuditQuestion[] =>
 const firstOf = <T>(count: number, cases: readonly T[]): readonly T[] =>
   soak({ short: cases.slice(0, count), long: cases });
 
-const EACH_WAY = titled(
-  'a report',
-  'the best part',
-  'kept features',
-  'a vector over kept features',
-  "a training's own module",
-);
+const EACH_WAY = titled('a report', 'the best part', 'kept features', 'a vector over kept features', 'items');
 test.each(
   firstOf<['first' | 'last', readonly AuditQuestion[]]>(1, [
     ['first', soak({ short: EACH_WAY, long: written })],
@@ -71,13 +65,13 @@ const EACH_PATH = titled(
   "a module's vector",
   'the best part',
   'kept features',
-  'a logistic model',
+  'items',
 );
 test.each(
   firstOf<[AnnStanding, readonly AuditQuestion[], readonly string[]]>(2, [
     ['has never consented', firstOf(1, titled('a count', 'a vector of features')), []],
     // Training has a budget of its own.
-    ['has budget for one task', firstOf(2, EACH_PATH), firstOf(1, ['a count', 'a logistic model'])],
+    ['has budget for one task', firstOf(2, EACH_PATH), firstOf(1, ['a count', 'items'])],
     ['consents to another usage', titled('a count', 'items'), []],
   ]),
 )('C1, B4: where Ann %s, she is left out of all other tasks', async (standing, questions, counted) => {

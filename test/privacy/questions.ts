@@ -6,12 +6,11 @@
 import fc from 'fast-check';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Measure, Predicate, Query } from '@scs/protocol/resources';
-import { moduleDigest } from '@scs/protocol/rules';
 import { outputSize, tableOf, type Dimension, type SqlPlan } from '@scs/protocol/sql';
 import { aCatalogueOfNumbers } from '@scs/protocol/testing/genesis.ts';
 import { computing, type Computing } from '@scs/protocol/testing/compute.ts';
 import { aModule } from '@scs/protocol/testing/modules.ts';
-import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
+import { aRecommendationTask } from '@scs/protocol/testing/rounds.ts';
 import { generatedPlan } from '@scs/protocol/testing/sql/sql-generator.ts';
 import { call, column, DOMAIN, integer, planOf, scan, sum, text } from '@scs/protocol/testing/sql/sql.ts';
 import { withTableFile } from '@scs/client/tables';
@@ -81,11 +80,6 @@ const remembering =
   (i32.store (i32.const 0) (i32.or (i32.load (i32.const 512)) (i32.load (i32.const 4144))))`);
 const limits = { inputs: ['product_group'], fuel: 1000, mostRecords: 16 };
 const program: Computing['program'] = { ...limits, code };
-const withOwnModule = (task: TaskBuilder): TaskBuilder =>
-  task.with({
-    train: { ...task.spec().train, program: { ...limits, digest: moduleDigest(code) } },
-    module: Buffer.from(code).toString('base64'),
-  });
 
 const byAge = [{ value: column('age_group'), cells: ['under_45', '45_and_over', 'unknown'] }];
 const spent = { fn: 'sum', value: column('spend') } as const;
@@ -140,10 +134,7 @@ const everyClass: Readonly<Record<string, TaskBuilder>> = {
     rule: [{ feature: 'kept/coffees', atLeast: 2 }],
     output: { vector: {} },
   }),
-  'a logistic model': aTrainTask(),
-  trees: aTrainTask({ kind: 'trees' }),
-  items: aTrainTask({ kind: 'items', items: 'shelf', features: undefined, label: undefined, rounds: 2 }),
-  "a training's own module": withOwnModule(aTrainTask({ rounds: 2 })),
+  items: aRecommendationTask({ items: 'shelf' }),
 };
 export const written: readonly AuditQuestion[] = Object.entries(everyClass).map(([title, task]) => ({
   title,

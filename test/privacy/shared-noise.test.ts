@@ -29,8 +29,7 @@ describe('B9: shared noise, whoever asks', () => {
     'percentiles',
     'a roll-up',
     'signed sums',
-    'a logistic model',
-    "a training's own module",
+    'items',
   );
 
   const ending = new DisposableStack();

@@ -23,3 +23,22 @@ test.each([
 
 test('a Task that has failed is not open', () =>
   expect(olderRunFindings(whileRunning('audience', 'rejected'))).toEqual([]));
+
+const aTraining = (spec: object, status: object) => ({
+  items: [{ metadata: { namespace: 'roastery', name: 'model' }, spec, status }],
+});
+const TREES = { train: { model: { kind: 'trees' } } };
+
+test.each([
+  [TREES, { state: 'dispatched' }, true],
+  [TREES, { state: 'awaiting_settlement', result: {} }, true],
+  [TREES, { state: 'completed', result: {} }, false],
+  [{ ...TREES, round: {} }, { state: 'dispatched' }, false],
+  [{ train: { model: { kind: 'items' } } }, { state: 'dispatched' }, false],
+  [{ train: { model: { kind: 'items' }, program: {} } }, { state: 'dispatched' }, true],
+  [{ fit: { kind: 'cox' } }, { state: 'challenged', result: {} }, true],
+  [{ fit: { kind: 'cox', method: 'weighted' } }, { state: 'challenged', result: {} }, false],
+])('%j with the status %j is named as a removed training: %s', (spec, status, isNamed) => {
+  const named = { reason: 'OlderRunsOpen', message: expect.stringMatching(/trainings .*: roastery\/model\./) };
+  expect(olderRunFindings(aTraining(spec, status))).toMatchObject(isNamed ? [named] : []);
+});

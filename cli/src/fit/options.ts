@@ -22,7 +22,7 @@ export const FIT_OPTIONS = {
   event: { value: 'COLUMN', help: 'whether the event happened' },
   by: { value: 'COLUMN', help: 'a listed column, whose values each get a curve' },
   until: { value: 'TIME', help: "where the follow-up ends (default: the end of the time's range)" },
-  rounds: { value: 'N', help: 'from 4 to 16 (default: 8 for a predictor, 6 for linear and trees, and otherwise 7)' },
+  rounds: { value: 'N', help: 'from 4 to 16 (default: 8 for a predictor, 6 for linear, and otherwise 7)' },
   risks: { value: 'COLUMN', help: 'for logistic: also give the adjusted risk difference and ratio of this feature' },
   clip: { help: 'find a limit for each skewed number, or one without a range, and fit the clipped values' },
   file: { short: 'f', value: 'FILE', help: 'the statement; - reads standard input' },
@@ -37,7 +37,7 @@ export const FIT_OPTIONS = {
   fresh: { help: 'fit again, although this fit is stored' },
   usage: {
     value: 'USAGE',
-    help: 'what people must have consented to: analytics (default), or training, which a predictor and trees need',
+    help: 'what people must have consented to: analytics (default), or training, which a predictor needs',
   },
   output: outputOption('text, json, csv, onnx, or model: the file that an audience scores with'),
   ...NOTES_OPTION,
@@ -60,11 +60,15 @@ const expectationOf = (text: string): [name: string, value: string] => {
   return [text.slice(0, at).trim(), text.slice(at + 1)];
 };
 
+const KINDS = fitKinds.filter((kind) => kind !== 'trees');
+
 /** Parses the kind of the fit and its options. Throws UsageError. */
 export const fitOptions = (invocation: FitInvocation): FitOptions => {
   const { positionals, text } = invocation;
-  const kind = fitKinds.find((name) => name === positionals[0]);
-  if (!kind) throw new UsageError(`Say what to fit: ${fitKinds.join(', ')}. See kubectl symphony fit --help.`);
+  if (positionals[0] === 'trees')
+    throw new UsageError('fit trees is removed. Use fit predictor, with the same statement.');
+  const kind = KINDS.find((name) => name === positionals[0]);
+  if (!kind) throw new UsageError(`Say what to fit: ${KINDS.join(', ')}. See kubectl symphony fit --help.`);
   const asking = askOptions(lacking(invocation, 'within', 'questions', 'bound', 'minimum'));
   const fit = fitSpecOf({
     kind,

@@ -10,7 +10,6 @@ import { moduleDigest } from '@scs/protocol/rules';
 import { encodeTaskResult, type TaskResult } from '@scs/protocol/task';
 import { aCatalogueOfNumbers, aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { aModule } from '@scs/protocol/testing/modules.ts';
-import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
 import { resultJson } from '@scs/client/internal/spec-query/json.ts';
 import { expectedError } from '@scs/client/internal/submit/expected-error.ts';
 import { symphony } from '../testing/cli.ts';
@@ -48,22 +47,6 @@ test.each([
 ])('a module with %s is refused before anything is sent', async (_what, bytes, sentence) => {
   put('program.wasm', bytes);
   expect((await resolve('own-program')).err).toMatch(sentence);
-});
-
-test('a module that would fail only in a later round of a training is refused before the first', async () => {
-  const { train, ...spec } = aTrainTask().spec();
-  const program = { file: 'program.wasm', inputs: ['product_group'], fuel: 1000 };
-  const manifest = {
-    apiVersion: API_VERSION,
-    kind: 'Task',
-    metadata: { name: 'own' },
-    spec: { ...spec, train: { ...train, program } },
-  };
-  put('train.yaml', JSON.stringify(manifest));
-  put('program.wasm', code);
-  expect(await resolve('train')).toMatchObject({ code: 0 });
-  put('program.wasm', aModule('(loop (br_if 0 (i32.load (i32.const 1024))))'));
-  expect((await resolve('train')).err).toMatch(/endless loop.*ProgramRefused/);
 });
 
 test('N5: a digest beside the file pins the build', async () => {

@@ -64,7 +64,16 @@ describe('a regression that was not planned before', () => {
   });
 });
 
-describe.each(['fit-linear', 'fit-logistic', 'fit-trees', 'fit-survival', 'audience'])('%s', (name) => {
+test.each([
+  ['fit-linear', 'the unweighted regression is removed; leave out spec.fit.columns'],
+  ['fit-logistic', 'the unweighted regression is removed; leave out spec.fit.columns'],
+  ['fit-trees', 'fit trees is removed; use fit predictor'],
+])('the manifest of the saved %s is not signed again', async (name, said) => {
+  const { spec } = (await saved(name)).training!.parent;
+  await expect(sign(manifestOf({ ...spec, sqlPlan: undefined }))).rejects.toThrow(said);
+});
+
+describe.each(['fit-survival', 'audience'])('%s', (name) => {
   let released: Task;
   let task: Task;
   beforeAll(async () => {

@@ -51,8 +51,6 @@ const rowMaker = (program: BuiltInProgram, scratch: Scratch): MakeRow => {
 
 /** The time to throw and catch an exception. The padding allows it for every subject. */
 const FAILURE_NS = 20_000;
-/** The time to score a subject by the trees of one earlier round, twice. */
-const TREES_NS = 700;
 const COPY_FEATURE_NS = 40;
 const SCORING_NS = { feature: 200, parameter: 3 };
 const TRAINING_NS = { subject: 5_000, outputNumber: 40, pairOfItems: 20 };
@@ -73,8 +71,7 @@ const rowCostNs = ({ compute }: Plan, program: BuiltInProgram): number => {
   const { training } = program;
   const round = compute?.round?.index ?? 0;
   const pairs = training.kind === 'items' ? features ** 2 : 0;
-  const treesNs = training.kind === 'trees' ? TREES_NS * round : 0;
-  const modelNs = training.kind === 'predictor' ? predictorNs(training) : treesNs;
+  const modelNs = training.kind === 'predictor' ? predictorNs(training) : 0;
   const outputNs = TRAINING_NS.outputNumber * roundOf(training, round).length;
   return FAILURE_NS + TRAINING_NS.subject + outputNs + TRAINING_NS.pairOfItems * pairs + modelNs;
 };

@@ -5,6 +5,7 @@ import {
   MISSING,
   roundOf,
   roundSums,
+  rowLength,
   scorer,
   unguardedScratch,
   type Plan,
@@ -91,21 +92,12 @@ describe('built-in programs', () => {
     const [one, four, five] = [ONE, FOUR, FIVE].map(scorer(model, unguardedScratch));
     expect((await found(plan({ kind: 'score', model }, keeping(1)), shop)).rows).toEqual([one, 0, 0, four, five]);
   });
+  const training: PlanTraining = { kind: 'items', features, rounds: 2 };
   test('I2: a round gives the sums of those who take part, from its parameters', async () => {
-    const training = {
-      kind: 'logistic' as const,
-      features,
-      label: aFeature('count', 1, { where: on('tea') }),
-      rounds: 3,
-    };
-    const parameters = [100, 4000, -3000, 2000, 500, -700];
+    const parameters = Array.from({ length: 14 }, (_, i) => (i % 3) * 1000 - 500);
     const sums = roundSums(training, 1, parameters);
-    for (const row of [
-      [...ONE, 1],
-      [...FOUR, 1],
-      [...FIVE, 0],
-    ])
-      sums.add(row);
+    for (const row of [ONE, FOUR, FIVE]) sums.add(row);
+    expect(sums.total()[0]).toBeGreaterThan(0n);
     const { length, bound } = roundOf(training, 1);
     const round = aComputePlan(
       { program: { kind: 'training', training }, output: vector(length, bound), round: { index: 1 } },
@@ -113,24 +105,32 @@ describe('built-in programs', () => {
     );
     expect((await found(round, { ...shop, parameters })).cells).toEqual(sums.total());
   });
-  const aRound = (training: PlanTraining, index: number): Plan => {
-    const { length, bound } = roundOf(training, index);
+  const aRound = (trained: PlanTraining, index: number): Plan => {
+    const { length, bound } = roundOf(trained, index);
     const output = vector(length, bound);
-    return aComputePlan({ program: { kind: 'training', training }, output, round: { index } }, NO_WINE);
+    return aComputePlan({ program: { kind: 'training', training: trained }, output, round: { index } }, NO_WINE);
   };
   const label = aFeature('count', 1);
   test.each([
-    ['a round', aRound({ kind: 'logistic', features, label, rounds: 3 }, 1)],
+    ['a round', aRound(training, 1)],
     ['a score', plan({ kind: 'score', model: { kind: 'trees', features, parameters: [1, 2] } }, keeping(1))],
   ])('B4: %s refuses an invalid model', async (_, invalid) => {
     await expect(found(invalid, { ...shop, parameters: [1, 2] })).rejects.toThrow(/^ModelUnfit/);
   });
+  test('a round of a removed kind is refused', async () => {
+    const removed = plan({ kind: 'training', training: { kind: 'trees', features, label, rounds: 3 } }, vector(1, 1));
+    await expect(found(removed, shop)).rejects.toThrow(/^PlanUnfit.*removed/);
+  });
   test('B4: a vector that fails adds zeros in a slice, and is reported anywhere else', async () => {
     // No valid plan has a range of 0. The second of the round's segments divides by it.
-    const broken = aRound({ kind: 'ols', features: [aFeature('count', 0)], label, known: label, rounds: 3 }, 0);
+    const weighted = { hasTime: false, products: [] };
+    const broken = aRound(
+      { kind: 'ols', weighted, features: [aFeature('count', 0)], label, known: label, rounds: 6 },
+      0,
+    );
     expect(await new PlanRunner(1).run(broken, shop, LIMITS)).toEqual({
       ok: true,
-      value: { cells: zeros(7).map(BigInt), audience: new Uint8Array() },
+      value: { cells: zeros(rowLength(broken.compute!)).map(BigInt), audience: new Uint8Array() },
     });
     await expect(found(broken, shop)).rejects.toThrow('failed for 3 of the people (a value is not finite');
   });
@@ -220,14 +220,6 @@ describe('a module', () => {
       6n,
       -8n,
     ]);
-  });
-  test("I2: gets a round's number and parameters", async () => {
-    const module = aModule('(i64.store (i32.const 0) (i64.load (i32.const 1024)))');
-    const round = aComputePlan(
-      { program: aProgram(module, INPUTS), output: vector(2, 99), round: { index: 2 } },
-      on('tea'),
-    );
-    expect((await found(round, { ...shop, module, parameters: [-7] })).cells).toEqual([4n, -14n]);
   });
   const FLOATS = aModule('(local f64)');
   test.each([

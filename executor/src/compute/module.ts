@@ -33,12 +33,11 @@ const INT32 = { low: -(2 ** 31), high: 2 ** 31 - 1 };
 interface SandboxInputs {
   readonly module: Uint8Array;
   readonly shape: ProgramShape;
-  /** In a round of training, these are the round's index and then the model's parameters. */
   readonly parameters: readonly number[];
 }
 
 const sandboxInputs = ({ files }: ExecutionContext, compute: PlanCompute, program: ModuleProgram): SandboxInputs => {
-  const parameters = compute.round ? [compute.round.index, ...(files.parameters ?? [])] : program.parameters;
+  const { parameters } = program;
   const sizes = { columns: program.inputs.length, outputs: rowLength(compute), parameters: parameters.length };
   return { module: files.module ?? new Uint8Array(), shape: { ...program, ...sizes }, parameters };
 };
@@ -61,8 +60,7 @@ export const moduleFault = (
       'ProgramRefused',
       `At this Vault's size band the program is held for ${allowedMs} ms, and a slice has ${execution.timeoutMs}. Declare less fuel or fewer pages.`,
     );
-  // A round's parameters are private, so a refusal must not depend on their values.
-  const problem = moduleProblem(module, shape, compute.round ? [] : parameters);
+  const problem = moduleProblem(module, shape, parameters);
   return problem === undefined ? undefined : failed('ProgramRefused', problem);
 };
 
@@ -77,7 +75,7 @@ export const moduleJob = (plan: Plan, compute: PlanCompute, moduleProgram: Modul
   const collect: Job['collect'] = (memory, execution) => {
     const { module, shape, parameters } = sandboxInputs(execution, compute, moduleProgram);
     const sandbox = new Sandbox(module, shape, parameters);
-    const output = outputOf(compute, execution.sizes.subjects, execution.files.parameters ?? []);
+    const output = outputOf(compute, execution.sizes.subjects, []);
     const rows = rowsIn(memory);
     const moduleInput = new Int32Array(mostRecords * width);
     const guard = new PersonGuard();

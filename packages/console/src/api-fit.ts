@@ -1,5 +1,6 @@
 /** The part of the console's API that is about fitted models. The page compiles it too. */
 
+/** Only a stored Task has the kind `trees`. */
 export type FitKind = 'predictor' | 'linear' | 'logistic' | 'trees' | 'survival' | 'cox' | 'poisson';
 
 /** The model to fit, and its columns. Fields that the kind does not use are ignored. */

@@ -20,7 +20,7 @@ from ._plugin import Plugin
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
 
-FitKind = Literal["predictor", "linear", "logistic", "trees", "survival", "cox", "poisson"]
+FitKind = Literal["predictor", "linear", "logistic", "survival", "cox", "poisson"]
 
 
 class ModelOptions(TypedDict, total=False):

@@ -4,7 +4,7 @@ import { sharedNoiseProblem } from '../rules/resolution/shared-noise.ts';
 import { aGenesis } from '../testing/genesis.ts';
 import { aJoin, ALDER, joiningWorld, matchingOf, offer } from '../testing/joins.ts';
 import { actorKey } from '../testing/keys.ts';
-import { aTrainTask, roundCommand } from '../testing/rounds.ts';
+import { aRemovedTrainTask, aTrainTask, roundCommand } from '../testing/rounds.ts';
 import { aWorldOfShops, vaultsOfShops } from '../testing/privacy/shared-noise.ts';
 import { aTask } from '../testing/task.ts';
 import { World } from '../testing/world.ts';
@@ -37,7 +37,7 @@ describe('B9: honest Vaults', () => {
     [11, [1, 2, 1, 1, 1], { honest: 3 }],
   ])('version %i: the operators of %j Vaults observe a training, which gives %j', (version, counts, sharedNoise) => {
     const world = shops(counts, version);
-    const parent = world.submit(aTrainTask().quorum(6).maxFee('1000'));
+    const parent = world.submit((version === 4 ? aRemovedTrainTask() : aTrainTask()).quorum(6).maxFee('1000'));
     const round = world.task(world.submit(roundCommand(world, parent)));
     expect([round.state, round.plan?.sharedNoise]).toEqual(['resolving', sharedNoise]);
     expect(sharedNoiseProblem(round, world.genesis.policy, world.genesis)).toBeUndefined();

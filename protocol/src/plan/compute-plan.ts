@@ -86,7 +86,7 @@ export const PlanCompute = z.strictObject({
   output: PlanOutput,
   /** Features that an earlier task left in the Vault. The snapshot has each as `keptColumn`. */
   kept: z.strictObject({ submitter: z.string().max(66), name, names: z.array(name).min(1).max(64) }).exactOptional(),
-  /** The training whose sums a module computes. */
+  /** The training whose sums a module computed. Only stored plans have it. */
   training: PlanTraining.exactOptional(),
   /** Present in a round of training, whose output is only the vector, without a count. */
   round: z.strictObject({ index: z.int().min(0), parameters: Hex32.exactOptional() }).exactOptional(),

@@ -15,11 +15,16 @@ export {
   trainingOf,
   type BuiltInProgram,
 } from './compute-plan.ts';
-export { coxParameters, coxSums } from './fits/legacy/cox.ts';
 export type { Measured } from './fits/estimator.ts';
 export { hessianError } from './fits/numerics.ts';
-export type { NewtonSums } from './fits/legacy/newton.ts';
-export { regressionSums } from './fits/legacy/regression.ts';
+export {
+  coxColumns,
+  coxSums,
+  regressionColumns,
+  regressionSums,
+  type NewtonSums,
+  type Standardization,
+} from './fits/legacy/unweighted.ts';
 export { decodePredictor, MAX_BANDS, type PredictorModel } from './fits/predictor/model.ts';
 export { MOMENT_WEIGHTS } from './fits/predictor/quality.ts';
 export { hasLearned, predictorSums, type PredictorSums } from './fits/predictor/rounds.ts';
@@ -42,7 +47,6 @@ export {
   STEP_PARTS,
   stepsOf,
 } from './fits/spec.ts';
-export { fromParameters, type Standardization } from './fits/legacy/standardize.ts';
 export { atRiskOf, lifeTablesOf, survivalSums, type LifeTable, type LifeTables } from './fits/survival.ts';
 export {
   eigenpairs,
@@ -64,12 +68,12 @@ export {
   type FeatureRow,
   type LearnerTraining,
 } from './models/plan.ts';
-export { scaleOf, unitsOf } from './models/scale.ts';
-export { isScoringModel, scorer } from './models/learners.ts';
+export { unitsOf } from './models/legacy/scale.ts';
+export { isScoringModel, scorer } from './models/scoring.ts';
 export { Feature, MAX_FEATURES, ModelSpec, TrainedModel } from './models/spec.ts';
 export { ModelState, type ModelFinding, type ModelQuality } from './models/state.ts';
-export { acceptsModel, roundOf, roundRho, roundSums, trainingStep } from './models/training.ts';
-export { CUTS as TREE_CUTS, GAIN_DAMPING as TREE_GAIN_DAMPING, treesOf, type Tree } from './models/trees.ts';
+export { acceptsModel, isTrainable, roundOf, roundRho, roundSums, trainingStep } from './models/training.ts';
+export { treesOf, type Tree } from './models/legacy/trees.ts';
 export {
   MAX_OUTPUT_VALUES,
   outputLength,

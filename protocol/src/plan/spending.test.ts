@@ -11,7 +11,13 @@ import { firstPolicy } from '../governance/proposal.ts';
 import { computing } from '../testing/compute.ts';
 import { aCatalogueOfNumbers, aGenesis, aPolicy } from '../testing/genesis.ts';
 import { epsilonLowerBound } from '../testing/privacy/least-epsilon.ts';
-import { aTrainTask, aWorldForTraining, roundCommand } from '../testing/rounds.ts';
+import {
+  aCatalogueOfItems,
+  aRecommendationTask,
+  aTrainTask,
+  aWorldForTraining,
+  roundCommand,
+} from '../testing/rounds.ts';
 import { aTask, type TaskBuilder } from '../testing/task.ts';
 
 const features = [{ name: 'visits', kind: 'count' as const, most: 5 }];
@@ -37,11 +43,11 @@ test.each<[string, TaskBuilder, number, string]>([
 
 if (LONG_RUN)
   test("B7: an audit of a training finds more than the Task's epsilon, and no more than the loss that is shown", () => {
-    const world = aWorldForTraining();
-    const parent = world.submit(aTrainTask({ rounds: 1 }).epsilon('1'));
+    const world = aWorldForTraining(aGenesis({ catalogue: aCatalogueOfItems() }));
+    const parent = world.submit(aRecommendationTask({ rounds: 1 }).epsilon('1'));
     const plan = world.task(world.submit(roundCommand(world, parent))).plan!;
     const sums = roundSums(trainingOf(plan.compute)!, 0, []);
-    sums.add([8, 8, 1]);
+    sums.add([1, 1, 1]);
     const ann = sums.total();
     const along = (exact: readonly bigint[], side: number): number[] =>
       Array.from({ length: 6000 }, (_, run) => {

@@ -88,7 +88,7 @@ export const WrittenTaskSpec = TaskSpec.extend({
   usage: TaskSpec.shape.usage
     .optional()
     .describe(
-      `${TaskSpec.shape.usage.description} With spec.sql, the default is analytics. It is marketing for an audience, and training for a predictor, trees or a lookalike.`,
+      `${TaskSpec.shape.usage.description} With spec.sql, the default is analytics. It is marketing for an audience, and training for a predictor or a lookalike.`,
     ),
   privacy: inPlaceOf(TaskSpec.shape.privacy, WrittenPrivacy),
   submitter: submitter.optional(),

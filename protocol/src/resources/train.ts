@@ -8,9 +8,7 @@ export const Train = Compute.pick({ domain: true, where: true }).extend({
   model: ModelSpec.describe('The model that is trained.'),
   program: Program.omit({ parameters: true })
     .optional()
-    .describe(
-      "The submitter's own program, which gives what a subject adds to a round's sums in place of the built-in one.",
-    ),
+    .describe('Only stored Tasks have it. Use spec.fit over columns in SQL.'),
 });
 
 /** One signature covers this many repeats, over all rounds of its training. */

@@ -34,7 +34,7 @@ export { initialState } from './genesis-state.ts';
 export { catalogueInForce } from './governance/catalogue-versions.ts';
 export { shareProblem } from './governance/lockout.ts';
 export { countedVotes, isPending, nameTaken, proposalNames, voterProblem } from './governance/proposals.ts';
-export { frozenPlans } from './legacy/frozen-rules.ts';
+export { frozenPlans, frozenTrainingStep } from './legacy/frozen-rules.ts';
 export { isActiveEnterprise } from './members/active-enterprise.ts';
 export { revokedTlsKeys } from './members/agents.ts';
 export { nameIndex, REGISTRATION_RATE } from './members/joining.ts';
@@ -119,6 +119,7 @@ export {
 } from './settlement/fee-split.ts';
 export { settlementLeafOf } from './settlement/settle.ts';
 export { nextPendingBatch, waitingCount } from './settlement/settlement-queue.ts';
+export { isRemovedTraining, removedTrainingProblem } from './resolution/removed-trainings.ts';
 export { fitOptionsProblem, fitTraining } from './resolution/fit-plan.ts';
 export { roundPlans } from './resolution/train-plan.ts';
 export { CPU_OVERRUN, Incident, incidentState } from './uses/incidents.ts';

@@ -46,7 +46,7 @@ test.each<[string, (world: World, uid: string) => void]>([
 
 test('I2: a training keeps the Vault that its first round lost, and so do its later rounds', () => {
   const world = aWorldForTraining();
-  const parent = world.submit(aTrainTask({ rounds: 2 }));
+  const parent = world.submit(aTrainTask());
   const first = world.submit(roundCommand(world, parent));
   world.refuse(first, cedar);
   finished(world, first);

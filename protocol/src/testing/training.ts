@@ -3,21 +3,21 @@
  * aggregator take them.
  */
 import { createHash } from 'node:crypto';
-import { scorer } from '../plan/models/learners.ts';
 import { gaussianVariance } from '../privacy/gaussian.ts';
 import { fastGaussian } from '../privacy/fast-gaussian.ts';
-import type { PlanFeature, LearnerTraining, FeatureRow } from '../plan/models/plan.ts';
+import type { PlanFeature, LearnerTraining, FeatureRow, PlanTraining } from '../plan/models/plan.ts';
 import type { ModelState } from '../plan/models/state.ts';
-import { roundOf, roundRho, roundSums, trainingStep } from '../plan/models/training.ts';
-import { unguardedScratch } from '../plan/person-guard.ts';
+import * as today from '../plan/models/training.ts';
+import { load } from '../rules/legacy/gen/release-10-rules.js';
 
-/** Trains without noise if `microRho` is undefined. */
+/** Trains without noise if `microRho` is undefined. Release 10's code trains a removed kind, as a saved model was. */
 export const trainOn = (
-  training: LearnerTraining,
+  training: PlanTraining,
   vaults: readonly (readonly FeatureRow[])[],
   microRho?: bigint,
   seed = 0,
 ): ModelState => {
+  const { roundOf, roundRho, roundSums, trainingStep } = today.isTrainable(training) ? today : load();
   let state: ModelState | undefined;
   for (let round = 0; round < training.rounds && !state?.stop; round++) {
     const share = roundRho(training, round, microRho ?? 10n ** 20n);
@@ -36,21 +36,6 @@ export const trainOn = (
     state = trainingStep(training, state, { sums, vaults: vaults.length, microRho: share });
   }
   return state!;
-};
-
-/** Returns the share of (yes, no) pairs that the model orders correctly. A tie counts as half. */
-export const exactAuc = (
-  { kind, features }: LearnerTraining,
-  parameters: number[],
-  rows: readonly FeatureRow[],
-): number => {
-  const scoreOf = scorer({ kind, features, parameters }, unguardedScratch);
-  const scores = (label: number) => rows.filter((row) => row[features.length] === label).map(scoreOf);
-  const no = scores(0);
-  const yes = scores(1);
-  let right = 0;
-  for (const a of yes) for (const b of no) right += 1 + Math.sign(a - b);
-  return right / (2 * no.length * yes.length);
 };
 
 export const aFeature = (name: string, most = 100, scale: PlanFeature['scale'] = 'linear'): PlanFeature => ({

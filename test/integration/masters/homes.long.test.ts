@@ -15,7 +15,7 @@ import { API_VERSION } from '@scs/protocol/resources';
 import type { TaskRecord } from '@scs/protocol/task';
 import { enterprises } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
-import { aTrainTask, FOR_TRAINING } from '@scs/protocol/testing/rounds.ts';
+import { aCatalogueOfItems, aRecommendationTask, FOR_TRAINING } from '@scs/protocol/testing/rounds.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { runSlice } from '@scs/enclave-sidecar/internal/slice/slice.ts';
 import { aFolder, bought, fill, granted, openStore } from '@scs/vault/testing/a-store.ts';
@@ -119,7 +119,8 @@ const homesChange = (...namespaces: string[][]): Change => ({
 beforeAll(async () => {
   const made = await aFolder();
   folder = made.folder;
-  group = await InProcessGroup.start('homes');
+  const catalogue = aCatalogueOfItems();
+  group = await InProcessGroup.start('homes', undefined, undefined, { catalogue });
   stops.push(
     made.remove,
     () => Promise.all(sites.slice(1).map(({ plane }) => plane.stop())),
@@ -141,7 +142,7 @@ beforeAll(async () => {
   const consents = HOUSEHOLDS.map((subject) => ({ ...granted(subject), usage: 'training' as const }));
   const slice: typeof runSlice = (...args) => slicesMayRun.then(() => runSlice(...args));
   for (const name of enterprises) {
-    const store = await openStore(at(name), { vault: `${name}/shoppers` });
+    const store = await openStore(at(name), { vault: `${name}/shoppers`, catalogue });
     await fill(store, purchases, consents);
     stops.push(() => store.close(), await serveEnterprise(group, store, FOR_TRAINING, fault.reject, { slice }));
   }
@@ -175,7 +176,7 @@ test('a key works in a second home once its owner has added that in the first', 
   );
   await expect(plugin(0, 'group', 'amend', '--remove-home', '0')).rejects.toThrow('your last home');
   expect(await plugin(0, 'group', 'amend', '--add-home', '1')).toContain('cluster of master 0 or 1.');
-  await submit(1, 'tea', aTrainTask({ rounds: 2 }).epsilon('0.5'));
+  await submit(1, 'tea', aRecommendationTask().epsilon('0.5'));
   await expectSettled(1, 'tea');
   expect((await taskAt(1, 'tea-round-02'))?.metadata.ownerReferences?.[0]?.uid).toBe(
     (await taskAt(1, 'tea'))?.metadata.uid,

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { parseSym } from '@scs/protocol/core';
 import { API_VERSION } from '@scs/protocol/resources';
 import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
-import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
+import { aRecommendationTask } from '@scs/protocol/testing/rounds.ts';
 import type { ConsoleSystem } from '../console/system.ts';
 import { until } from '../masters/group.ts';
 
@@ -81,7 +81,7 @@ export const manyVaultsScenarios = (systemOf: () => ConsoleSystem): void => {
     });
 
     test('B9, I2: a model is trained with shared noise, and verify recomputes both tasks', async () => {
-      const { train } = aTrainTask({ rounds: 1 }).spec();
+      const { train } = aRecommendationTask({ rounds: 1 }).spec();
       await command(['submit', '-f', '-'], manifestOf('shared-model', { class: 'train', train, ...terms }));
       expect(await verified('shared')).toMatch(/^ok +shared-noise +recomputation[^]*^ok +numbers/m);
       expect(await verified('shared-model')).toMatch(/^ok .*shared-noise[^]*^ok +model/m);

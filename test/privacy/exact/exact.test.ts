@@ -72,9 +72,11 @@ test('B7: generated SQL reports cost Ann no more than their charge', async () =>
     expect(leaksIn((await observed(certified(task))).observations.map(exactLoss))).toEqual([]);
 });
 
-/** The crowd stands for so many times its people, or the first round would end the training. */
-/** Among many people, a Cox model or a weighted fit would widen its bound beyond Ann's reach. */
-const crowdsFor = (fit: FitSpec | undefined): bigint => (fit?.kind === 'cox' || fit?.method ? 4n : 1000n);
+/**
+ * The crowd stands for so many times its people, or the first round would end the training. Among many people, a
+ * regression would widen its bound beyond Ann's reach.
+ */
+const crowdsFor = (fit: FitSpec | undefined): bigint => (fit?.method ? 4n : 1000n);
 test.each([...trainings, ...fits])(
   'B7, I2: no round of $title costs more than its charge, nor do all',
   async ({ task }) => {
@@ -84,7 +86,7 @@ test.each([...trainings, ...fits])(
     let charged = 0n;
     while (nextRound(world.task(uid))) {
       const plan = world.runTo(world.submit(roundCommand(world, uid)), 'completed').plan!;
-      const { exact, observations } = await observed(plan, { ...moduleOf(task), parameters: model?.parameters ?? [] });
+      const { exact, observations } = await observed(plan, { parameters: model?.parameters ?? [] });
       // A residual reaches its bound only where the model is sure of Ann, and wrong.
       const hasResiduals = model && task.spec().fit;
       expectWithinCharge(observations, hasResiduals ? 0.2 : 0.6);

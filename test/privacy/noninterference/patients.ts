@@ -70,7 +70,7 @@ const report = (sql: string): TaskBuilder =>
 const fitting = (columns: string, asked: FitSpec): TaskBuilder => {
   const sql = `SELECT subject, ${columns} FROM study.patient`;
   const { fit, plan } = planFit({ text: sql, name: 'statement' }, asked, CATALOGUE, postgres);
-  return aTrainTask().with({ train: undefined, fit, sql, sqlPlan: encodeSqlPlan(plan) });
+  return aTrainTask().with({ fit, sql, sqlPlan: encodeSqlPlan(plan) });
 };
 const weighted = (kind: FitSpec['kind'], formula: string, options: Partial<FitSpec> = {}): TaskBuilder =>
   fitting('follow_up, died, age, sex, creatinine', {
@@ -92,14 +92,10 @@ export const REPORTS = {
     FROM study.diagnosis GROUP BY 1, 2) d WHERE n = 1`),
 };
 export const FITS = {
-  cox: fitting('follow_up, died, age, sex, creatinine', { kind: 'cox', time: 'follow_up', event: 'died' }),
-  logistic: fitting('died, age, sex, creatinine', { kind: 'logistic', label: 'died' }),
-  linear: fitting('creatinine, age, smoker', { kind: 'linear', label: 'creatinine' }),
-  weightedCox: weighted('cox', 'Surv(follow_up, died) ~ age + creatinine'),
-  weightedLogistic: weighted('logistic', 'died ~ sex * age + creatinine', { risks: 'sex' }),
-  weightedLinear: weighted('linear', 'creatinine ~ age + sex'),
+  cox: weighted('cox', 'Surv(follow_up, died) ~ age + creatinine'),
+  logistic: weighted('logistic', 'died ~ sex * age + creatinine', { risks: 'sex' }),
+  linear: weighted('linear', 'creatinine ~ age + sex'),
   poisson: weighted('poisson', 'died ~ age + creatinine + offset(log(follow_up))'),
-  trees: fitting('died, age, creatinine', { kind: 'trees', label: 'died', rounds: 4 }),
   predictor: fitting('died, age, sex, creatinine', { kind: 'predictor', label: 'died', rounds: 4 }),
 };
 export type ReportName = keyof typeof REPORTS;

@@ -35,7 +35,7 @@ test.each<[string[], object, Published?]>([
     { sql: COUNT, privacy: { epsilon: 0.1 }, coordination: { quorum: 2 } },
   ],
   [['fit', 'linear', ROWS, '--label', 'age'], { sql: ROWS, fit: { kind: 'linear', label: 'age' } }],
-  [['fit', 'trees', ROWS, '--label', 'left_us'], { sql: ROWS, fit: { kind: 'trees', label: 'left_us' } }],
+  [['fit', 'predictor', ROWS, '--label', 'left_us'], { sql: ROWS, fit: { kind: 'predictor', label: 'left_us' } }],
   [
     ['fit', 'logistic', MATCHED, '--label', 'member'],
     { sql: MATCHED, fit: { kind: 'logistic', label: 'member' } },

@@ -79,7 +79,6 @@ test.each<[string, object, Published?]>([
   ['a join', { sql: JOIN, coordination: undefined }, TWO_SIDES],
   ['a linear fit', aFit({ kind: 'linear', label: 'age' })],
   ['survival curves', aFit({ kind: 'survival', time: 'age', event: 'left_us' })],
-  ['trees', aFit({ kind: 'trees', label: 'left_us' }, 'training')],
   ['an audience', anAudience(BUYERS)],
   ['the best tenth', anAudience(OLDEST, { best: '0.1' })],
 ])('the signer and submit sign %s as release 8 did', async (name, spec, published) => {

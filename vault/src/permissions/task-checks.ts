@@ -24,6 +24,7 @@ import {
   hasEnded,
   isServed,
   questionOf,
+  removedTrainingProblem,
   resolveTerms,
   ruleRefusal,
   sharedNoiseProblem,
@@ -272,6 +273,9 @@ const mismatchRefusal = ({ semanticVersion }: TaskRecord, { genesis, manifest }:
  * with the certified one (S6).
  */
 const resolutionRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext): Refusal | undefined => {
+  // Masters of a frozen version still admit such a task.
+  const removed = removedTrainingProblem(record.spec);
+  if (removed !== undefined) return refusal('PlanMismatch', removed);
   const resolution = ownResolution(record, context);
   if (resolution?.ok) {
     const ownPlan = asCertified(resolution.value.plan, plan);

@@ -7,7 +7,14 @@ import { outputLength } from '@scs/protocol/plan';
 import { resolveTerms } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
 import { digestOf } from '@scs/protocol/testing/keys.ts';
-import { aTrainTask, aWorldForTraining, FOR_TRAINING, roundCommand } from '@scs/protocol/testing/rounds.ts';
+import { aGenesis } from '@scs/protocol/testing/genesis.ts';
+import {
+  aRemovedTrainTask,
+  aTrainTask,
+  aWorldForTraining,
+  FOR_TRAINING,
+  roundCommand,
+} from '@scs/protocol/testing/rounds.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
@@ -40,7 +47,7 @@ const round = (number: unknown, more: object = {}) => ({
 });
 
 test.each<[string, () => TaskRecord, string | undefined]>([
-  ['the last round that was signed for', () => forged(first, 'tea-round-03', round(3)), undefined],
+  ['the last round that was signed for', () => forged(first, 'tea-round-04', round(4)), undefined],
   ['a repeat', () => forged(first, 'tea-round-02-000006', round(2, { repeat: 6 })), undefined],
   ['a repeat too many', () => forged(first, 'tea-round-02-000007', round(2, { repeat: 7 })), 'PlanMismatch'],
   [
@@ -48,7 +55,7 @@ test.each<[string, () => TaskRecord, string | undefined]>([
     () => forged(first, first.name, { round: { ...first.spec.round, repeat: 1 } }),
     'PlanMismatch',
   ],
-  ['a round more', () => forged(first, 'tea-round-04', round(4)), 'PlanMismatch'],
+  ['a round more', () => forged(first, 'tea-round-05', round(5)), 'PlanMismatch'],
   ['a number spelled otherwise', () => forged(first, 'tea-round-02', round('02')), 'PlanMismatch'],
   [
     "one round with another's plan",
@@ -60,6 +67,15 @@ test.each<[string, () => TaskRecord, string | undefined]>([
   ['a round for another reader', () => forged(first, first.name, { resultKey: digestOf('thief') }), 'SignatureInvalid'],
   ['a round of another name', () => forged(first, 'coffee-round-01', {}), 'SignatureInvalid'],
 ])('N5: %s', (_, record, code) => expect(taskRefusal(record(), judge)?.code).toBe(code));
+
+test('X4: a removed training that masters of a frozen version ask for is refused, with its replacement', () => {
+  const frozen = aWorldForTraining(aGenesis({ protocolVersion: 10 }));
+  const asked = frozen.task(frozen.submit(roundCommand(frozen, frozen.submit(aRemovedTrainTask()))));
+  const { genesis, genesisDigest } = frozen;
+  expect(JSON.stringify(taskRefusal(asked, { ...judge, genesis, genesisDigest }))).toMatch(
+    /PlanMismatch.*use fit predictor/,
+  );
+});
 
 test('N5: a repeat has a nonce of its own, which serves for one round only', () => {
   const nonce = (number: number, more?: object) => nonceOf(forged(first, first.name, round(number, more)));

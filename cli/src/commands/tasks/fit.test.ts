@@ -124,13 +124,6 @@ describe('on files', { timeout: 60_000 }, () => {
   test("a group's name stays text in CSV", async () =>
     expect(await fit(...SURVIVAL, '-o', 'csv')).toMatch(/^group,time,survival,low,high,trusted,[^]*^'=placebo,0,/m));
 
-  if (LONG_RUN)
-    test('trees give a model file', async () =>
-      expect(FittedModel.parse(JSON.parse(await fit('trees', ...LOGISTIC, '-o', 'model')))).toMatchObject({
-        terms: [{ column: 'age' }, { column: 'sex', value: 'M' }, { column: 'creatinine' }],
-        trees: expect.objectContaining({ length: 32 }),
-      }));
-
   test('--explain foretells the intervals, and says when the people are too few', async () =>
     expect(await fit('logistic', ...LOGISTIC, '--explain', '--budget', '0.25%')).toMatch(
       /needs about [\d,]+ people, and there are at most 20,000[^]*^sex\[M\] +±[\d.]+ +±0\.0(69|7)$/m,
@@ -141,6 +134,7 @@ test.each([
   [['probit'], 'Say what to fit'],
   [['linear', '--formula=y ~ a * b', 'SELECT', '-o', 'model'], 'no interactions'],
   [['linear', '--label=y', '--expect=7%', 'SELECT'], 'NAME=VALUE'],
+  [['trees', '--label=y', 'SELECT'], 'fit trees is removed. Use fit predictor'],
   [['linear', 'SELECT'], 'needs --label'],
   [['linear', '--label=y', '--by=g', 'SELECT'], 'takes no --by'],
   [['linear', '--label=y', '--subject=id', 'SELECT'], 'Give them with --data'],

@@ -43,8 +43,8 @@ kubectl symphony fit cox --time COLUMN --event COLUMN "SELECT subject, ..."
 kubectl symphony fit linear|logistic|poisson|cox --formula "died ~ treated * sex + age" "SELECT * FROM ..."`,
   about: `Fits a model to a statement with one row for each person. A fit that was made before is free.
 fit predictor learns to predict a boolean, a listed text or a number from raw columns, with their missing values.
-It replaces fit trees, which still works. The regressions explain: listed columns become indicators, numbers need a
-range, and a person with a NULL is left out. Intervals hold both sampling and noise.
+The regressions explain: listed columns become indicators, numbers need a range, and a person with a NULL is left out.
+Intervals hold both sampling and noise.
 fit survival draws Kaplan-Meier curves, and fit cox gives a hazard ratio for each other column, adjusted for the rest.
 With an identifier such as email in place of subject, fit logistic matches people across Vaults. It then gives a
 lookalike model without intervals, for the usage training.`,

@@ -12,7 +12,7 @@ import { aCatalogueOfNumbers, aGenesis, vaultNames } from '@scs/protocol/testing
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { aModule } from '@scs/protocol/testing/modules.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
-import { aTrainTask } from '@scs/protocol/testing/rounds.ts';
+import { aRemovedTrainTask } from '@scs/protocol/testing/rounds.ts';
 import { testApiServer, type FakeApiResponse } from '@scs/client/testing/api-server.ts';
 import { submitterFolder } from '@scs/client/testing/settled-task.ts';
 import { symphony, type CliRun } from '../../testing/cli.ts';
@@ -85,15 +85,21 @@ test.each([
 test('a module that the slices would refuse is not submitted', async () => {
   const program = { file: join(folder, 'endless.wasm'), inputs: ['product_group'] };
   writeFileSync(program.file, aModule('(loop (br 0))'));
-  const { train, ...spec } = aTrainTask().spec();
+  const compute = { domain: 'retail.purchase', program, output: { vector: { length: 1, bound: 1 } } };
+  const spec = aTask().spec();
   const task = {
     apiVersion: API_VERSION,
     kind: 'Task',
     metadata: { name: 'own' },
-    spec: { ...spec, train: { ...train, program } },
+    spec: { ...spec, query: undefined, sql: undefined, sqlPlan: undefined, class: 'compute', compute },
   };
   const { code, out, err } = await scs(JSON.stringify(task), ['submit']);
   expect([code, out, err]).toEqual([1, '', expect.stringContaining('ProgramRefused')]);
+});
+test('a removed training is not submitted, because masters of a frozen version would admit it', async () => {
+  const task = { apiVersion: API_VERSION, kind: 'Task', metadata: { name: 'own' }, spec: aRemovedTrainTask().spec() };
+  const { code, out, err } = await scs(JSON.stringify(task), ['submit']);
+  expect([code, out, err]).toEqual([1, '', expect.stringContaining('logistic is removed; use fit predictor')]);
 });
 test('S5, B1: both say why more cells are suppressed than the task asks for', async () => {
   const why =

@@ -98,6 +98,7 @@ export interface AskOptions extends WaitOptions {
 
 /** Each means what the flag of `kubectl symphony fit` means. */
 export interface FitOptions extends Omit<AskOptions, 'within' | 'questions' | 'bounds' | 'models'> {
+  /** Only a stored result has the kind `trees`. */
   readonly kind: 'predictor' | 'linear' | 'logistic' | 'trees' | 'survival' | 'cox' | 'poisson';
   /** Such as 'died ~ treated * sex + age + vault'. It replaces `label`, `time` and `event`. */
   readonly formula?: string | undefined;
@@ -115,9 +116,7 @@ export interface FitOptions extends Omit<AskOptions, 'within' | 'questions' | 'b
   readonly by?: string | undefined;
   /** For survival and cox: the time at which the follow-up ends. */
   readonly until?: number | undefined;
-  /**
-   * The default is 8 for a predictor, 6 for trees and a linear model, and 7 for other regressions.
-   */
+  /** The default is 8 for a predictor, 6 for a linear model, and 7 for other regressions. */
   readonly rounds?: number | undefined;
   /** A first Task finds a limit for each number, and the model is one of the clipped values. */
   readonly clip?: boolean | undefined;

@@ -1,16 +1,19 @@
 import { expect, test } from 'vitest';
 import { noteOf, textsOf } from '@scs/protocol/core';
-import { bloodPressure, designWith, fitRows, followUp } from '@scs/statistics/internal/fit/testing/studies.ts';
+import {
+  bloodPressure,
+  designWith,
+  fitRows,
+  followUp,
+  savedFitOf,
+} from '@scs/statistics/internal/fit/testing/studies.ts';
 import { allNotesOfFit, notesOn, plainFit } from './answer.ts';
 import { countText } from './output/figures.ts';
 import { estimate, LOGISTIC, SURVIVAL } from '../testing/made-up-answers.ts';
 
-test('a legacy regression names its ranges only if it is not to be trusted', async () => {
+test('a legacy regression names its ranges only if it is not to be trusted', () => {
   const { design, sample } = bloodPressure;
-  const statistics = await fitRows(
-    designWith({ kind: 'linear', method: undefined }, ...design.columns),
-    sample(500, 1),
-  );
+  const statistics = savedFitOf(designWith({ kind: 'linear', method: undefined }, ...design.columns), sample(500, 1));
   const notes = (trusted: boolean) =>
     textsOf(notesOn({ kind: 'linear', columns: [...design.columns] }, { ...statistics, trusted })).join();
   expect(notes(false)).toContain('pressure from 70 to 200.');

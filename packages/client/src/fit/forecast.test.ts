@@ -7,27 +7,23 @@ import { forecastOf, subjectsNeededFor } from './forecast.ts';
 const NOISE = { vaults: 3, microRho: 5000n, threshold: 60 };
 
 test.each([
-  ['logistic', 12, 3, 1, 1000],
-  ['logistic', 2, 12, 0.3, 3300],
-  ['trees', 48, 3, 1, 8000],
+  ['items', 12, 3, 1, 1000],
+  ['predictor', 2, 12, 0.3, 1900],
   ['items', 48, 3, 1, 2000],
 ] as const)(
   '%s with %i features in %i Vaults at epsilon %d need %i people',
   (kind, features, vaults, epsilon, people) => expect(subjectsNeededFor(kind, features, vaults, epsilon)).toBe(people),
 );
 
-test.each(['weighted', undefined] as const)(
-  "by the method %s, a log odds ratio has Woolf's error, which noise doubles at the people needed",
-  async (method) => {
-    const design = designWith({ kind: 'logistic', method, rounds: 4 }, listed('ill'), listed('died'));
-    const { peopleNeeded } = await forecastOf(design, NOISE, []);
-    const [interval] = (await forecastOf(design, NOISE, [peopleNeeded])).forecasts[0]!.intervals;
-    expect(interval).toMatchObject(
-      about({ of: 'ill', withoutNoise: Z95 * Math.sqrt((2 / 0.1 + 2 / 0.4) / peopleNeeded) }),
-    );
-    expect(interval!.halfWidth / interval!.withoutNoise).toBeCloseTo(2, 0.5);
-  },
-);
+test("a log odds ratio has Woolf's error, which noise doubles at the people needed", async () => {
+  const design = designWith({ kind: 'logistic', method: 'weighted', rounds: 4 }, listed('ill'), listed('died'));
+  const { peopleNeeded } = await forecastOf(design, NOISE, []);
+  const [interval] = (await forecastOf(design, NOISE, [peopleNeeded])).forecasts[0]!.intervals;
+  expect(interval).toMatchObject(
+    about({ of: 'ill', withoutNoise: Z95 * Math.sqrt((2 / 0.1 + 2 / 0.4) / peopleNeeded) }),
+  );
+  expect(interval!.halfWidth / interval!.withoutNoise).toBeCloseTo(2, 0.5);
+});
 
 test('curves are forecast half-way, and need ten times the minimum even without noise', async () => {
   const design = designOf('survival', duration(4, 1), listed('ill'), listed('died'));

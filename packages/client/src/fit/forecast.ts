@@ -3,7 +3,7 @@
  * made-up rows, each of which stands for many people.
  */
 import type { Message } from '@scs/protocol/core';
-import { noiseDraws, onlyPredicts, shapeOf, stepsOf } from '@scs/protocol/plan';
+import { noiseDraws, shapeOf, stepsOf } from '@scs/protocol/plan';
 import type { Estimate } from '@scs/statistics/estimates';
 import {
   fitInProcess,
@@ -35,7 +35,7 @@ const halfWidthsOf = ({ columns, training }: FitDesign, { coefficients, curves }
 };
 
 /** The subjects that a model needs, for a dozen features in three Vaults. */
-const SUBJECTS_AT_EPSILON_1 = { logistic: 1000, items: 1000, trees: 2000, predictor: 400 } as const;
+const SUBJECTS_AT_EPSILON_1 = { items: 1000, predictor: 400 } as const;
 
 /**
  * Returns the number of people at which noise hardly weakens a model that only predicts. This rule
@@ -48,8 +48,7 @@ export const subjectsNeededFor = (
   epsilon: number,
 ): number => {
   const dozens = Math.max(features, 6) / 12;
-  const featureFactor = kind === 'items' || kind === 'predictor' ? Math.sqrt(dozens) : dozens;
-  const atEpsilon1 = SUBJECTS_AT_EPSILON_1[kind] * featureFactor * Math.sqrt(vaults / 3);
+  const atEpsilon1 = SUBJECTS_AT_EPSILON_1[kind] * Math.sqrt(dozens) * Math.sqrt(vaults / 3);
   return Math.ceil(Number((atEpsilon1 / epsilon).toPrecision(2)));
 };
 
@@ -134,27 +133,21 @@ const enoughPeopleByFormula = async (simulation: Simulation): Promise<number> =>
 
 const peopleNeededIn = async (simulation: Simulation): Promise<number> => {
   const { training } = simulation.design;
-  // These fits widen their bounds as the number of people grows, so the formula does not hold.
-  const needsSearch = training.weighted || training.kind === 'cox';
-  const enough = needsSearch ? await enoughPeopleBySearch(simulation) : await enoughPeopleByFormula(simulation);
+  // A regression widens its bounds as the number of people grows, so the formula does not hold.
+  const enough = training.weighted ? await enoughPeopleBySearch(simulation) : await enoughPeopleByFormula(simulation);
   return Number(Math.max(enough, MIN_THRESHOLDS * simulation.noise.threshold).toPrecision(2));
 };
 
 const forecastOfPredictions = ({ training }: FitDesign, noise: FitNoise): FitForecast => {
   // This solves rho = epsilon^2 / 2, where rho is given in millionths.
   const epsilon = Math.sqrt(Number(noise.microRho) / 500_000);
-  const needs = (kind: 'trees' | 'predictor', epsilonOfScore: number, assumes: string): FitForecast => ({
-    peopleNeeded: subjectsNeededFor(kind, training.features.length, noiseDraws(noise), epsilonOfScore),
-    forecasts: [],
-    assumes,
-  });
-  if (training.kind === 'trees') return needs('trees', epsilon, 'at least a tenth of the labels is true');
   const { classes, scores } = shapeOf(training);
-  return needs(
-    'predictor',
-    epsilon / Math.sqrt(scores),
-    classes > 0 ? 'no class is rare' : 'the label has no long tail',
-  );
+  const epsilonOfScore = epsilon / Math.sqrt(scores);
+  return {
+    peopleNeeded: subjectsNeededFor('predictor', training.features.length, noiseDraws(noise), epsilonOfScore),
+    forecasts: [],
+    assumes: classes > 0 ? 'no class is rare' : 'the label has no long tail',
+  };
 };
 
 /**
@@ -167,7 +160,7 @@ export const forecastOf = async (
   sizes: readonly number[],
   expected: Expectations = {},
 ): Promise<FitForecast> => {
-  if (onlyPredicts(design.training.kind)) return forecastOfPredictions(design, noise);
+  if (design.training.kind === 'predictor') return forecastOfPredictions(design, noise);
   const strata = madeUpPeople(design, expected);
   const noiselessWidths = await simulateWidths(design, strata, withoutNoise(noise), MANY_PEOPLE);
   const simulation: Simulation = { design, strata, noise, noiselessWidths };

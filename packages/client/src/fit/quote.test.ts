@@ -14,13 +14,14 @@ import type { VaultAvailability } from '../task/vault-availability.ts';
 
 const catalogue = aSqlCatalogue();
 const text = 'SELECT subject, least(count(*), 9) AS items, count(*) > 20 AS loyal FROM retail.purchase GROUP BY 1';
-const options = { kind: 'trees', label: 'loyal' } as const;
+const options = { kind: 'predictor', label: 'loyal' } as const;
 const planned = planFit({ text, name: 'statement' }, options, catalogue, await loadPostgres());
 const policy = aPolicyWith({ vaultsPerPerson: 2, deltaExponent: 9, leastMicroRhoPerTask: 10_000n });
 const context = await quoteContextOf(planned.tables[0]!, policy, fitTerms(planned, options), undefined);
 
 test('B7: a fit at epsilon 0.5 costs rho 1/8 in each of the two Vaults that may have a person', async () => {
-  const quote = await fitQuoteOf(planned, { ...options, epsilon: '0.5' }, context, catalogue);
+  const withoutLeastCharge = { ...context, policy: aPolicyWith({ vaultsPerPerson: 2, deltaExponent: 9 }) };
+  const quote = await fitQuoteOf(planned, { ...options, epsilon: '0.5' }, withoutLeastCharge, catalogue);
   expect(fitExplanationOf(quote)).toMatchObject({
     budget: { rho: 0.125, epochRho: 0.75, leftRho: 0.75 },
     privacyLoss: { ...LOSS_AT_DELTA_9[0.25], upToVaults: 2 },
@@ -71,7 +72,7 @@ test('a named budget is spent however few the people are', async () => {
   // A sixth of rho 0.75 is epsilon 0.5, and 6 % is epsilon 0.3.
   expect(await quoteWith({ epsilon: '0.5' }, 1)).toMatchObject({
     obstacle: undefined,
-    forecast: { peopleNeeded: 2000, forecasts: [] },
+    forecast: { peopleNeeded: 570, forecasts: [] },
     spec: { class: 'train', usage: 'training' },
   });
   expect(Number((await quoteWith({ budget: 6 }, 1)).spec.privacy.epsilon)).toBeCloseTo(0.3, 4);
@@ -89,7 +90,7 @@ test('an explanation says more where a cluster shows the Vaults', async () => {
     quoteContext: { ...context, availability, leftRho: 0.3 },
   };
   expect(withBars(fitExplainLines(quote)).join('\n')).toMatch(
-    /^rounds\|\d+\nVaults.*\nprice\|at most [\d.]+ SYM\nbudget.* training\nprivacy.*\npeople needed\|about 2,000, .*model\n\nThis assumes.*$/,
+    /^rounds\|\d+\nVaults.*\nprice\|at most [\d.]+ SYM\nbudget.* training\nprivacy.*\npeople needed\|about 570, .*model\n\nThis assumes.*$/,
   );
   expect(withBars(fitExplainLines(shown)).join('\n')).toMatch(
     /^stored\|task\/old [^]*\nprice\|[\d.]+ SYM\n.*; 40% is left\n.*\nwarning\|Gone\.\n/,

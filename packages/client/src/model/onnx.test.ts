@@ -5,8 +5,14 @@ import { inner, itemWeights, ONE, scorer, unguardedScratch, type PlanModel } fro
 import { aTraining, itemRows, labelledRows, trainOn } from '@scs/protocol/testing/training.ts';
 import type { Predictor } from '@scs/planner/formats';
 import type { ModelTree } from '@scs/planner/internal/formats/model-file.ts';
-import { designOf, fitRows, mortality, type PlainRow } from '@scs/statistics/internal/fit/testing/studies.ts';
-import { onnxOf } from './older-onnx.ts';
+import {
+  designOf,
+  fitRows,
+  mortality,
+  savedFitOf,
+  type PlainRow,
+} from '@scs/statistics/internal/fit/testing/studies.ts';
+import { onnxOf } from '../spec-train/onnx.ts';
 import { fittedOnnx } from './onnx.ts';
 
 env.wasm.numThreads = 1;
@@ -49,7 +55,8 @@ const leafOf = (tree: ModelTree, row: PlainRow): number =>
 
 test.each(['linear', 'logistic', 'trees'] as const)('a fit of kind %s scores as its model file says', async (kind) => {
   const rows = mortality.sample(2000, 1);
-  const model = (await fitRows(designOf(kind, ...mortality.design.columns), rows)).model!;
+  const model = (await (kind === 'trees' ? savedFitOf : fitRows)(designOf(kind, ...mortality.design.columns), rows))
+    .model!;
   assert(model.kind !== 'predictor');
   const scoreOf = (row: PlainRow): number =>
     model.intercept +

@@ -1,7 +1,7 @@
 /** Converts a fit's model into an ONNX graph. */
 import { extentOf, termName } from '@scs/statistics/fit';
 import type { FittedModel, TermModel } from '@scs/planner/formats';
-import { fittedForest } from './older-onnx.ts';
+import { fittedForest } from './legacy/saved-models.ts';
 import { onnxFile, type OnnxGraph } from './onnx-file.ts';
 import { matrix, vector, withChance, type Body, type Scoring } from './onnx-parts.ts';
 import { predictorOnnx } from './predictor-onnx.ts';

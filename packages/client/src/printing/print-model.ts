@@ -10,7 +10,7 @@ import type { Printer } from './printer.ts';
 import { cardLines } from '../spec-train/card-lines.ts';
 import { modelCardOf, type ModelCard, type TrainingOutcome } from '../spec-train/card.ts';
 import { toScoringModel } from '../spec-train/for-scoring.ts';
-import { onnxOf } from '../model/older-onnx.ts';
+import { onnxOf } from '../spec-train/onnx.ts';
 import { incompleteNotes, unconfirmedNotes } from '../result/notes.ts';
 
 const trainedOf = (proof: TaskProof, { model: state }: TaskResult): TrainingOutcome => {

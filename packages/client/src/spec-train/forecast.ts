@@ -1,10 +1,9 @@
 /**
- * Predicts a training's quality from public figures alone. The training guide has the rule of
- * thumb.
+ * Predicts a recommendation model's quality from public figures alone.
  */
 import { formatEpsilon, noteOf, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
-import { hasLearner, trainingOf, type Plan } from '@scs/protocol/plan';
+import { trainingOf, type Plan } from '@scs/protocol/plan';
 import { bandSubjects } from '@scs/protocol/rules';
 import { subjectsNeededFor } from '../fit/forecast.ts';
 
@@ -19,14 +18,14 @@ export interface Forecast {
   readonly atBest: 'good' | 'weak' | 'noise';
 }
 
-/** Undefined for a plan that trains nothing, and for a fit with intervals. */
+/** Undefined for any other plan. */
 export const forecastOf = (
   { compute, epsilon }: Plan,
   policy: Policy,
   sizeBands: readonly number[],
 ): Forecast | undefined => {
   const training = trainingOf(compute);
-  if (!training || !hasLearner(training)) return undefined;
+  if (training?.kind !== 'items') return undefined;
   const { kind, features } = training;
   const subjectsNeeded = subjectsNeededFor(kind, features.length, sizeBands.length, Number(epsilon) / 1e6);
   const subjectsAtMost = sizeBands.reduce((sum, band) => sum + bandSubjects(policy, band), 0);

@@ -8,6 +8,7 @@
 import {
   distinctNotes,
   epsilonFor,
+  explain,
   formatEpsilon,
   formatSym,
   ifSettable,
@@ -21,6 +22,7 @@ import {
 } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
 import { DEFAULT_QUORUM, EpsilonText, type TaskSpec } from '@scs/protocol/resources';
+import { removedTrainingProblem } from '@scs/protocol/rules';
 import { decodeReportPlan, encodeSqlPlan, tablesOf, type JoinMember } from '@scs/protocol/sql';
 import {
   asksEachSite,
@@ -423,6 +425,10 @@ export const planManifest = async (
   options: PlanOptions,
 ): Promise<PlannedManifest> => {
   const { spec, file } = manifest;
+  // A manifest with columns was planned before, and keeps its method.
+  const fit = spec.fit && (spec.fit.columns ? spec.fit : withNewestMethod(spec.fit));
+  const removed = removedTrainingProblem({ train: spec.train, fit });
+  if (removed !== undefined) throw new ScsError('SpecInvalid', explain({ code: 'SpecInvalid', problem: removed }));
   if (spec.sql === undefined) return { spec };
   if (!EpsilonText.safeParse(spec.privacy.epsilon).success)
     throw invalid(`${file}: spec.privacy.epsilon must be above zero, and have six decimals at most.`);
@@ -432,7 +438,7 @@ export const planManifest = async (
   const planning = { manifest, settings, rules: { ...inForce, genesis }, missingBounds, options, postgres, today };
   const source = { text: spec.sql, name: `spec.sql of ${file}`, models: manifest.models, planner: options.planner };
 
-  const { audience, fit } = spec;
+  const { audience, fit: written } = spec;
   if (audience) {
     const planned = planAudience(source, audience, inForce.catalogue, postgres, today);
     const complete = { ...withSignedText(manifest, planned), sqlPlan: planned.sqlPlan };
@@ -440,14 +446,13 @@ export const planManifest = async (
       quoteAudience(planned, audience, request, view),
     );
   }
-  if (!fit) return planManifestReport(planning, source);
-  const lookalike = planLookalike(source, fit, inForce.catalogue, postgres, today);
+  if (!written || !fit) return planManifestReport(planning, source);
+  const lookalike = planLookalike(source, written, inForce.catalogue, postgres, today);
   if (lookalike) return planManifest(userSettings, asJoin(manifest, lookalike), genesis, missingBounds, options);
-  // A manifest with columns was planned before, and keeps its method.
-  const planned = planFit(source, fit.columns ? fit : withNewestMethod(fit), inForce.catalogue, postgres, today);
+  const planned = planFit(source, fit, inForce.catalogue, postgres, today);
   const complete = { ...withSignedText(manifest, planned), fit: planned.fit, sqlPlan: encodeSqlPlan(planned.plan) };
   return withQuote(planning, complete, planned.warnings, async (request, view) => {
-    const asked = { ...fit, ...request };
+    const asked = { ...written, ...request };
     return quotePlannedFit(planned, asked, await readOffers(planned, fitTerms(planned, asked), view), view);
   });
 };

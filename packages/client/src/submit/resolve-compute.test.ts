@@ -64,14 +64,6 @@ test.each([
     training({ kind: 'ols', rounds: 2, label: { kind: 'column', name: 'y' } }),
     ['linear regression, in at most 2 rounds', 'columns|n, s, y'],
   ],
-  [
-    training({ kind: 'logistic', label: FEATURES[1], known: { where: [A] } }),
-    [
-      'logistic regression',
-      ...FEATURE_LINES,
-      'label|yes with a record where a and a; missing without a record where a',
-    ],
-  ],
 ])('a program is put in words (%#)', (compute, lines) =>
   expect(computeLines(stub(compute), ([first]) => first!.column).map((line) => line.join('|'))).toEqual(
     lines.map((line) => containing(line)),

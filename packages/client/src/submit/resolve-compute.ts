@@ -3,11 +3,8 @@ import {
   keptColumn,
   moduleProblem,
   programMs,
-  roundOf,
   rowLength,
   trainingOf,
-  trainingStep,
-  type ModelState,
   type PlanCompute,
   type PlanFeature,
   type PlanInput,
@@ -21,46 +18,14 @@ import { moduleBytes } from '@scs/protocol/rules';
 import { ScsError } from '../errors.ts';
 import { KIND_NAMES } from '../spec-train/card-lines.ts';
 
-interface ModuleRun {
-  readonly outputs: number;
-  readonly parameters: number[];
-}
-
-/**
- * Returns a module's parameters and output length in each round. Sums of zero are enough for this,
- * because they give a model with the same number of parameters.
- */
-const runsOf = (training: PlanTraining): ModuleRun[] => {
-  // Every round must be checked, so nothing may stop this training early.
-  const { targetAuc: _, ...unstopped } = training;
-  const runs: ModuleRun[] = [];
-  let model: ModelState | undefined;
-  for (let round = 0; round < training.rounds; round++) {
-    const parameters: number[] = [round, ...(model?.parameters ?? [])];
-    model = modelAfterZeros(unstopped, model, round);
-    runs.push({ outputs: roundOf(training, round).length, parameters });
-  }
-  return runs;
-};
-
-const modelAfterZeros = (training: PlanTraining, model: ModelState | undefined, round: number): ModelState => {
-  const sums = Array.from({ length: roundOf(training, round).length }, () => 0n);
-  const { stop: _, ...next } = trainingStep(training, model, { sums, vaults: 1, microRho: 1n });
-  return next;
-};
-
 /** Throws ScsError for a WebAssembly module that the slices, which run it, would refuse. */
 export const checkModule = ({ module: code }: TaskSpec, compute: PlanCompute): void => {
   const { program } = compute;
   if (program.kind !== 'module' || code === undefined) return;
-  const runs = compute.training
-    ? runsOf(compute.training)
-    : [{ outputs: rowLength(compute), parameters: program.parameters }];
-  for (const { outputs, parameters } of runs) {
-    const shape = { ...program, columns: program.inputs.length, outputs, parameters: parameters.length };
-    const problem = moduleProblem(moduleBytes(code), shape, parameters);
-    if (problem !== undefined) throw new ScsError('ProgramRefused', problem);
-  }
+  const { inputs, parameters } = program;
+  const shape = { ...program, columns: inputs.length, outputs: rowLength(compute), parameters: parameters.length };
+  const problem = moduleProblem(moduleBytes(code), shape, parameters);
+  if (problem !== undefined) throw new ScsError('ProgramRefused', problem);
 };
 
 type Line = readonly [name: string, value: string];
@@ -133,18 +98,11 @@ const outputText = (output: PlanOutput): string => {
   return atLeast === undefined ? who : `${who} whose number is at least ${atLeast}`;
 };
 
-const trainingLines = (
-  { kind, features, label, known, rounds }: PlanTraining,
-  describe: DescribePredicates,
-): Line[] => {
+const trainingLines = ({ kind, features, label, rounds }: PlanTraining): Line[] => {
   const duration = rounds === 1 ? 'one round' : `at most ${rounds} rounds`;
   const model: Line = ['model', `${KIND_NAMES[kind]}, in ${duration}`];
   if (!label) return [model, ['items', features.map(({ name }) => name).join(', ')]];
-  if (label.kind === 'column')
-    return [model, ['columns', [...new Set([...features, label].map(({ name }) => name))].join(', ')]];
-  const record = ({ where }: PlanFeature): string => `a record where ${where.map(describe).join(' and ')}`;
-  const whenMissing = known ? `; missing without ${record(known)}` : '';
-  return [model, ...featureLines(features, describe), ['label', `yes with ${record(label)}${whenMissing}`]];
+  return [model, ['columns', [...new Set([...features, label].map(({ name }) => name))].join(', ')]];
 };
 
 export const computeLines = (compute: PlanCompute, describe: DescribePredicates): Line[] => {
@@ -153,7 +111,7 @@ export const computeLines = (compute: PlanCompute, describe: DescribePredicates)
   const lines: Line[] = [];
   if (kept) lines.push(['reads', `${kept.names.join(', ')} of the kept features ${kept.name}`]);
   lines.push(...programLines(program, describe));
-  if (training) lines.push(...trainingLines(training, describe));
+  if (training) lines.push(...trainingLines(training));
   else lines.push(['output', outputText(output)]);
   return lines;
 };

@@ -5,7 +5,8 @@
 import { isCanonicallyEqual, parseSym } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';
 import { isTaskIdOf, sealedModelDigest, signedName, termsOf, type TaskResult } from '@scs/protocol/task';
-import { trainingOf, trainingStep } from '@scs/protocol/plan';
+import { isTrainable, trainingOf, trainingStep } from '@scs/protocol/plan';
+import { frozenTrainingStep } from '@scs/protocol/rules';
 import { check, skipCheck, type ProofCheck } from './check.ts';
 import {
   differenceProblem,
@@ -77,7 +78,8 @@ const stepProblem = (round: VerifyContext, number: number, before: VerifyContext
     noiseShares: result.noiseShares,
     microRho: compute.output.microRho,
   };
-  const model = trainingStep(training, resultOf(before)?.model, summed);
+  const step = isTrainable(training) ? trainingStep : frozenTrainingStep;
+  const model = step(training, resultOf(before)?.model, summed);
   return differenceProblem(`the model of round ${number}`, result.model ?? null, model);
 };
 const modelCheck = (rounds: readonly VerifyContext[]): ProofCheck => {

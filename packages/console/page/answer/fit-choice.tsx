@@ -10,10 +10,7 @@ const KINDS: readonly (readonly [FitKind, string])[] = [
   ['poisson', 'Poisson regression'],
   ['survival', 'Survival curves'],
   ['cox', 'Cox regression'],
-  ['trees', 'Boosted trees (older)'],
 ];
-
-const needsConsentToTraining = (kind: FitKind | undefined): boolean => kind === 'predictor' || kind === 'trees';
 
 interface RolesProps {
   readonly sql: string;
@@ -76,8 +73,8 @@ export const FitFields = ({ question: { sql, fit }, change }: FitFieldsProps) =>
   const chooseKind = (value: string) => {
     const kind = KINDS.find(([name]) => name === value)?.[0];
     change({ fit: kind && { ...fit, kind } });
-    if (needsConsentToTraining(kind)) change({ usage: 'training' });
-    else if (needsConsentToTraining(fit?.kind)) change({ usage: 'analytics' });
+    if (kind === 'predictor') change({ usage: 'training' });
+    else if (fit?.kind === 'predictor') change({ usage: 'analytics' });
   };
   return (
     <div class="fit-fields">

@@ -172,7 +172,6 @@ describe.each([undefined, 0.5])('at rho %s, a fit is not to be trusted', (rho) =
     ['no people', 'survival', [duration(9, 1), listed('y')], [], /count of people .* below 60/],
     ['only NULLs', 'linear', [x, listed('y')], rowsOf(() => [Number.NaN, 1]), /below 60/],
     ['one label', 'logistic', [x, listed('y')], rowsOf((value) => [value, 1]), /y has one value/],
-    ['one label', 'trees', [x, listed('y')], rowsOf((value) => [value, 0]), /y has one value/],
     ['one label', 'linear', [x, numeric('y', 0, 9)], rowsOf((value) => [value, 3]), /y varies no more/],
     ['one value of a feature', 'logistic', [x, listed('y')], rowsOf((_, i) => [0.3, i % 2]), /effect of x apart/],
     [

@@ -5,12 +5,12 @@ import type { FittedModel } from '@scs/planner/formats';
 import type { Coefficient } from '../estimates.ts';
 import { coxFindings } from './legacy/cox.ts';
 import { regressionFindings } from './legacy/regression.ts';
+import { treeFindings } from './legacy/trees.ts';
 import { weightedFindings } from './weighted/findings.ts';
 import { around, mapped } from './estimates.ts';
 import type { FitFindings, FitNumbers, FitOutcome } from './findings.ts';
 import { predictorFindings } from './predictor/findings.ts';
 import { survivalFindings } from './survival.ts';
-import { treeFindings } from './trees.ts';
 
 export interface ModelStatistics extends FitNumbers, Pick<FitFindings, 'problems' | 'cautions' | 'hiddenByNoise'> {
   readonly model?: FittedModel;

@@ -7,7 +7,7 @@ import { expectSafeUnderForgedModels } from '../../testing/forged-models.ts';
 import { dot, range } from '../models/fixed-point.ts';
 import { columnsOf, type PlanTraining } from '../models/plan.ts';
 import { ModelState } from '../models/state.ts';
-import { acceptsModel, roundOf, roundSums, trainingStep } from '../models/training.ts';
+import { roundOf, roundSums, trainingStep } from '../models/training.ts';
 import { logisticCurve } from './numerics.ts';
 import type { FitSpec } from './spec.ts';
 import { eigenpairs, fromTriangle, withEigenvalues } from './symmetric.ts';
@@ -15,28 +15,33 @@ import { eigenpairs, fromTriangle, withEigenvalues } from './symmetric.ts';
 const age = { name: 'age', low: '0', high: '100' };
 const ward = { name: 'ward', values: ['a', 'b', 'c'] };
 const died = { name: 'died', values: ['false', 'true'] };
-const LINEAR: FitSpec = { kind: 'linear', label: 'age', columns: [ward, died, age] };
-const LOGISTIC: FitSpec = { kind: 'logistic', label: 'died', columns: [age, ward, died] };
+const method = 'weighted';
+const LINEAR: FitSpec = { kind: 'linear', method, label: 'age', columns: [ward, died, age] };
+const LOGISTIC: FitSpec = { kind: 'logistic', method, label: 'died', columns: [age, ward, died] };
 const SURVIVAL: FitSpec = {
   kind: 'survival',
   time: 'age',
   event: 'died',
   columns: [{ ...age, step: '25' }, ward, died],
 };
-const COX: FitSpec = { ...SURVIVAL, kind: 'cox', columns: [age, ward, { ...age, name: 'days', step: '25' }, died] };
+const COX: FitSpec = {
+  ...SURVIVAL,
+  kind: 'cox',
+  method,
+  columns: [age, ward, { ...age, name: 'days', step: '25' }, died],
+};
 
-const method = 'weighted';
 const visits = { name: 'visits', low: '0', high: '30', whole: true };
 const POISSON: FitSpec = { kind: 'poisson', method, label: 'visits', time: 'age', columns: [ward, age, visits] };
 const treated = { ...died, name: 'treated', interacts: ['age'] };
 const WEIGHTED: FitSpec[] = [
-  { ...LINEAR, method },
-  { ...LOGISTIC, method, risks: 'treated', columns: [age, treated, died] },
+  LINEAR,
+  { ...LOGISTIC, risks: 'treated', columns: [age, treated, died] },
   POISSON,
-  { ...COX, method },
-  { ...LINEAR, method, revision: 2 },
+  COX,
+  { ...LINEAR, revision: 2 },
   { ...POISSON, revision: 2 },
-  { ...COX, method, revision: 2 },
+  { ...COX, revision: 2 },
 ];
 
 const trainingFor = (fit: FitSpec): PlanTraining => {
@@ -59,7 +64,7 @@ const anySums = fc.array(
   { minLength: 1 },
 );
 
-describe.each([LINEAR, LOGISTIC, SURVIVAL, COX, ...WEIGHTED])('$kind, method $method, revision $revision', (fit) => {
+describe.each([SURVIVAL, ...WEIGHTED])('$kind, revision $revision', (fit) => {
   const training = trainingFor(fit);
 
   test('M5: any sums give a valid model, whose padded size tells nothing of them', () => {
@@ -92,38 +97,7 @@ describe.each([LINEAR, LOGISTIC, SURVIVAL, COX, ...WEIGHTED])('$kind, method $me
   });
 });
 
-describe('B4: a Cox model with a negative rate, which only a patient of 97 with a creatinine of 244 reaches', () => {
-  const creatinine = { name: 'creatinine', low: '0', high: '250' };
-  const training = trainingFor({ ...COX, columns: [age, creatinine, { ...age, name: 'days', step: '25' }, died] });
-  const columns = [0.97, 0.005, 244 / 250, 0.002, 0, 1, 0, 1, 0, 1];
-  const reals = [1, 0, 0, 0, 0, 0, ...columns].map((value) => Math.round(value * 2 ** 20));
-  const modelWith = (lastRate: number): number[] => [0, ...reals, 2 ** 27, 1, 1, lastRate, 0, 0, 0, 0];
-  const patient = (years: number, value: number): number[] => [
-    ...[years / 100, value / 250].map((share, i) => Math.round(share * training.features[i]!.most)),
-    1500,
-    0,
-    1,
-  ];
-  const roundOver = (rows: readonly number[][]) => {
-    let failures = 0;
-    const { add, total } = roundSums(training, 1, modelWith(-1), () => failures++);
-    rows.forEach(add);
-    return { sums: total(), failures };
-  };
-
-  test('is refused for that rate', () =>
-    expect([1, -1].map((rate) => acceptsModel(training, 1, modelWith(rate)))).toEqual([true, false]));
-
-  test('would add zeros for her, and the same as ever for the next', () => {
-    const others = [patient(97, 243), patient(96, 244)];
-    expect(roundOver([patient(97, 244), ...others])).toEqual({ sums: roundOver(others).sums, failures: 1 });
-  });
-
-  test('would fail a simulation', () =>
-    expect(() => roundSums(training, 1, modelWith(-1)).add(patient(97, 244))).toThrow('would add zeros'));
-});
-
-test.each<FitSpec>([LINEAR, COX, { ...COX, method, revision: 2 }, { ...LOGISTIC, method, revision: 2 }])(
+test.each<FitSpec>([LINEAR, { ...COX, revision: 2 }, { ...LOGISTIC, revision: 2 }])(
   'the largest fit of kind $kind fits into a model',
   (fit) => {
     const columns = [...range(32).map((i) => ({ ...age, name: `x${i}`, high: '60', step: '1' })), died];
@@ -134,7 +108,7 @@ test.each<FitSpec>([LINEAR, COX, { ...COX, method, revision: 2 }, { ...LOGISTIC,
 test.each<[FitSpec, string]>([
   [{ kind: 'linear' }, 'needs spec.fit.label'],
   [{ kind: 'linear', label: 'y' }, 'columns is missing'],
-  [{ ...LINEAR, rounds: 5 }, 'takes no spec.fit.rounds'],
+  [{ ...SURVIVAL, rounds: 5 }, 'takes no spec.fit.rounds'],
   [{ ...LOGISTIC, rounds: 3 }, 'takes 4 to 16 rounds'],
   [{ ...LOGISTIC, columns: [died, age] }, 'are not those'],
   [{ ...LOGISTIC, columns: [{ name: 'x' }, died] }, 'are not those'],
@@ -142,13 +116,12 @@ test.each<[FitSpec, string]>([
   [{ ...SURVIVAL, columns: [{ ...age, step: '0' }, died] }, 'are not those'],
   [{ ...SURVIVAL, columns: [{ ...age, step: '5' }, age, died] }, 'are not those'],
   [{ ...POISSON, method: undefined }, 'needs spec.fit.method'],
-  [{ ...LINEAR, revision: 2 }, 'takes no spec.fit.revision'],
+  [{ ...SURVIVAL, revision: 2 }, 'takes no spec.fit.revision'],
   [{ ...SURVIVAL, method }, 'takes no spec.fit.method'],
   [{ ...POISSON, columns: [age, ward, visits] }, 'are not those'],
   [{ ...POISSON, columns: [ward, age, { ...visits, high: '2.5' }] }, 'are not those'],
-  [{ ...LOGISTIC, columns: [age, treated, died] }, 'are not those'],
-  [{ ...LOGISTIC, method, columns: [treated, age, died] }, 'are not those'],
-  [{ ...LOGISTIC, method, risks: 'ward' }, 'are not those'],
+  [{ ...LOGISTIC, columns: [treated, age, died] }, 'are not those'],
+  [{ ...LOGISTIC, risks: 'ward' }, 'are not those'],
   [{ ...COX, columns: [ward, age, died] }, 'are not those'],
   [{ ...COX, columns: [{ ...age, step: '5' }, died] }, 'are not those'],
 ])('T1: a fit that makes no sense is refused: %#', (fit, problem) =>

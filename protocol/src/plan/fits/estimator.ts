@@ -1,12 +1,12 @@
 /**
- * The interface of a statistical fit with standard errors (docs/design/models.md, "Fits for inference").
+ * The interface of a fit, and of any other training in rounds (docs/design/models.md, "Fits for inference").
  *
  * A fit runs in rounds. In each, every person contributes a vector of integers, the Vaults add the
  * vectors up with noise, and `step` computes the next model from the totals. A segment is a part of
  * that vector with a contribution bound of its own. Fits compute with real numbers, so this file
  * also converts those to integers and back.
  */
-import type { ModelCheck, NoisedSums, VectorSegment } from '../models/learner.ts';
+import type { ModelCheck, NoisedSums, VectorSegment } from '../models/segments.ts';
 import type { FeatureRow, PlanTraining } from '../models/plan.ts';
 import type { ModelState } from '../models/state.ts';
 import type { Vector } from './symmetric.ts';

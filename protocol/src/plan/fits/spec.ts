@@ -52,13 +52,13 @@ export const FitSpec = z.object({
   kind: z
     .enum(fitKinds)
     .describe(
-      'A predictor of any label; or linear, logistic, Poisson or Cox regression, gradient-boosted trees, or Kaplan-Meier curves.',
+      'A predictor of any label; or linear, logistic, Poisson or Cox regression, or Kaplan-Meier curves. Only stored Tasks have trees.',
     ),
   method: z
     .enum(['weighted'])
     .optional()
     .describe(
-      "Unusual people get less weight. Without it, a regression's noise goes by its ranges. kubectl symphony submit and sign fill it in.",
+      'Unusual people get less weight. Every new regression needs it. kubectl symphony submit and sign fill it in.',
     ),
   revision: z
     .int()
@@ -98,9 +98,7 @@ export const FitSpec = z.object({
     .min(1)
     .max(MAX_ROUNDS)
     .optional()
-    .describe(
-      'The number of rounds. If absent, 8 for a predictor, 6 for trees and a linear model, and 7 for other regressions.',
-    ),
+    .describe('The number of rounds. If absent, 8 for a predictor, 6 for a linear model, and 7 for other regressions.'),
   columns: z
     .array(FitColumn)
     .min(2)

@@ -7,7 +7,7 @@
  */
 import { integerSqrt } from '../../privacy/gaussian.ts';
 import { atLeast, dot, ONE, range, total, clampToNumber } from './fixed-point.ts';
-import { labelOf, type NoisedSums, type QualityMeasurement, type Scorer, type VectorSegment } from './learner.ts';
+import { labelOf, type NoisedSums, type QualityMeasurement, type Scorer, type VectorSegment } from './segments.ts';
 import type { PlanTraining } from './plan.ts';
 import type { ModelQuality, ModelState } from './state.ts';
 

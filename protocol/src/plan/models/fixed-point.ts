@@ -4,13 +4,11 @@
  */
 import { integerSqrt } from '../../privacy/gaussian.ts';
 
-const FRACTION_BITS = 12;
 export const ONE = 4096;
 export const BIG_ONE = 4096n;
-/** sqrt(2), ln(2) and log2(e), each times `ONE`. */
+/** sqrt(2) and ln(2), each times `ONE`. */
 export const ROOT_TWO = 5793;
 const LN_TWO = 2839;
-const LOG2_E = 5909;
 
 export const range = (length: number): number[] => Array.from({ length }, (_, i) => i);
 export const total = (values: readonly bigint[]): bigint => values.reduce((a, b) => a + b, 0n);
@@ -46,24 +44,3 @@ export const log2 = (n: number): number => {
 
 /** Returns ln(yes / no) for positive integers, truncated towards zero. */
 export const logOdds = (yes: number, no: number): number => (((log2(yes) - log2(no)) * LN_TWO) / LOG_ONE) | 0;
-
-/** For f from 0 to 1, 2^-f is about 1 - f (LINEAR - f (QUADRATIC - f CUBIC)). */
-const LINEAR = 2833;
-const QUADRATIC = 947;
-const CUBIC = 162;
-/** The sigmoid is flat long before this score. The cap keeps the products within 32 bits. */
-const MAX_SCORE = 16 * ONE;
-
-/** Returns 1 / (1 + exp(-score)) within 2/4096. */
-export const sigmoid = (score: number): number => {
-  // exp(-|score|) is 2^-exponent. The cubic covers the fraction, and a shift the whole part.
-  const exponent = (Math.min(Math.abs(score), MAX_SCORE) * LOG2_E) >> FRACTION_BITS;
-  const whole = exponent >> FRACTION_BITS;
-  const fraction = exponent & (ONE - 1);
-  let polynomial = QUADRATIC - ((fraction * CUBIC) >> FRACTION_BITS);
-  polynomial = LINEAR - ((fraction * polynomial) >> FRACTION_BITS);
-  polynomial = ONE - ((fraction * polynomial) >> FRACTION_BITS);
-  const odds = polynomial >> whole;
-  const smallerChance = Math.round((odds * ONE) / (ONE + odds));
-  return score > 0 ? ONE - smallerChance : smallerChance;
-};

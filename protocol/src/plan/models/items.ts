@@ -7,12 +7,15 @@
  * x has a 1 for each item that the subject has. With P as the inverse of the summed matrix plus a
  * ridge, the weight of item i towards item j is -P[i][j] / P[j][j]. Numbers are in fixed point,
  * where `ONE` stands for 1.
+ *
+ * The first round also counts the subjects. An optional second round measures the recall.
  */
 import { integerSqrt } from '../../privacy/gaussian.ts';
+import type { Estimator } from '../fits/estimator.ts';
 import { atLeast, BIG_ONE, ONE, range, ROOT_TWO, total, clampToNumber } from './fixed-point.ts';
-import type { Learner, NoisedSums, VectorSegment } from './learner.ts';
 import { INVERSE_BITS, triangleSize, triangleIndex, ridgeInverse, fromUpperTriangle } from './matrix.ts';
 import type { FeatureRow, PlanTraining } from './plan.ts';
+import type { NoisedSums, ScoringKind, VectorSegment } from './segments.ts';
 import type { ModelQuality, ModelState } from './state.ts';
 
 const MAX_WEIGHT = 16 * ONE;
@@ -44,16 +47,16 @@ const scoreOf = (weights: readonly number[], row: FeatureRow): number =>
  * is recovered if it would be recommended. The three sums are the subjects, the share that the
  * model recovers, and the share that ranking by popularity recovers.
  */
-const recallSegment = ({ features }: PlanTraining, bound: number): VectorSegment => ({
+const recallSegment = ({ features }: PlanTraining): VectorSegment => ({
   length: 3,
-  bound,
+  bound: ONE,
   writer: (parameters) => {
     const size = features.length;
     const allItems = range(size);
     const weights = itemWeights(size, parameters);
     const popularity = parameters.slice(triangleSize(size));
     // 4/7 is just below 1/sqrt(3), so three entries of this size keep the bound.
-    const oneSubject = Math.floor((bound * 4) / 7);
+    const oneSubject = Math.floor((ONE * 4) / 7);
     return (row, into) => {
       const owned = allItems.filter((i) => row[i]! > 0);
       const lacking = allItems.filter((i) => row[i] === 0);
@@ -75,7 +78,7 @@ const recallSegment = ({ features }: PlanTraining, bound: number): VectorSegment
   },
 });
 
-const recallOf = ({ sums, deviation }: NoisedSums, _bound: number, { rounds }: ModelState): ModelQuality => {
+const recallOf = ({ sums, deviation }: NoisedSums, { rounds }: ModelState): ModelQuality => {
   const [noisedSubjects, byModel, byPopularity] = sums;
   const subjects = atLeast(noisedSubjects!, 1n);
   const inThousandths = (recovered: bigint): number => clampToNumber((recovered * 1000n) / subjects, 0, 1000);
@@ -126,16 +129,31 @@ const trainedParameters = (size: number, { sums, deviation }: NoisedSums): numbe
   return [...scaledInverse, ...popularity].map((value) => clampToNumber(value, -MAX_INT32, MAX_INT32));
 };
 
-export const items: Learner = {
-  rounds: { least: 1, usual: 2, most: 2 },
-  part: cooccurrenceSegment,
-  start: ({ features }, noised) => ({
-    parameters: trainedParameters(features.length, noised),
-    memory: [],
-    findings: [],
-  }),
+const SUBJECT_UNIT = ONE / 2;
+/** Only the last of the three sums counts. Saved results have this layout, and `verify` recomputes their steps. */
+const COUNT_SEGMENT: VectorSegment = {
+  length: 3,
+  bound: SUBJECT_UNIT,
+  writer: () => (_, into) => {
+    into[2] = SUBJECT_UNIT;
+  },
+};
+
+export const MAX_ITEM_ROUNDS = 2;
+
+export const items: Estimator = {
+  shares: (rounds) => [19, 1].slice(0, rounds),
+  segments: (training, round) =>
+    round === 0 ? [cooccurrenceSegment(training), COUNT_SEGMENT] : [recallSegment(training)],
   accepts: ({ features }, _, parameters) => parameters.length === triangleSize(features.length) + features.length,
-  measure: { part: recallSegment, quality: recallOf },
+  step: ({ features }, before, [sums, counts]) => {
+    if (before) return { ...before, rounds: before.rounds + 1, quality: recallOf(sums!, before) };
+    const subjects = { all: Math.max(Math.round(Number(counts!.sums[2]) / SUBJECT_UNIT), 0) };
+    return { rounds: 1, subjects, parameters: trainedParameters(features.length, sums!), memory: [], findings: [] };
+  },
+};
+
+export const itemScoring: ScoringKind = {
   scorer: (_, parameters) => (row) => scoreOf(parameters, row),
   problem: (features, parameters) => {
     if (parameters.length !== features)

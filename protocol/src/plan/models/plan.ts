@@ -47,19 +47,19 @@ export const PlanTraining = z.strictObject({
   ...model,
   /** The last six are the estimators in `plan/fits`. */
   kind: z.enum([...model.kind.options, 'ols', 'logit', 'survival', 'cox', 'poisson', 'predictor']),
-  /** Without it, a regression takes its bounds from the ranges (`plan/fits/legacy`). */
+  /** Only a stored regression lacks it. */
   weighted: WeightedTerms.exactOptional(),
   label: PlanFeature.exactOptional(),
   /** This column is 0 for a subject without a label, or in a fit, for a row with a NULL. */
   known: PlanFeature.exactOptional(),
   rounds: z.int().min(1).max(MAX_ROUNDS),
-  /** In thousandths. */
+  /** In thousandths. Only stored plans have it. */
   targetAuc: z.int().min(500).max(999).exactOptional(),
 });
 export const PlanModel = z.strictObject({ ...model, parameters: ModelParameters });
 export type PlanFeature = z.infer<typeof PlanFeature>;
 export type PlanTraining = z.infer<typeof PlanTraining>;
-/** The training of a predictive model (logistic, items or trees), as opposed to an estimator. */
+/** A training whose model `compute.score` takes. */
 export type LearnerTraining = PlanTraining & Pick<PlanModel, 'kind'>;
 export const hasLearner = (training: PlanTraining): training is LearnerTraining =>
   model.kind.options.some((kind) => kind === training.kind);

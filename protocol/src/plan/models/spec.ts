@@ -1,6 +1,6 @@
 /**
  * Features and models as a Task specifies them, using the catalogue's attributes (rule T1).
- * docs/older/training.md explains each field.
+ * A training of kind logistic or trees is refused. Its fields stay, because stored Tasks have them.
  */
 import * as z from 'zod';
 import { attribute, Predicate } from '../../catalogue/predicate-spec.ts';
@@ -27,15 +27,12 @@ export const Feature = z.object({
 });
 const kind = z
   .enum(['logistic', 'items', 'trees'])
-  .describe('Logistic regression, item-to-item recommendation, or gradient-boosted trees.');
+  .describe(
+    'With items, item-to-item recommendation. A saved model of kind logistic or trees scores, and none is trained.',
+  );
 export const ModelSpec = z.object({
   kind,
-  features: z
-    .array(Feature)
-    .min(1)
-    .max(MAX_FEATURES)
-    .optional()
-    .describe('The model’s features; for logistic and trees.'),
+  features: z.array(Feature).min(1).max(MAX_FEATURES).optional().describe('Only stored Tasks have it. Use spec.fit.'),
   label: z
     .object({
       where: predicates.describe('The label is yes for a subject with a record that matches.'),
@@ -44,22 +41,20 @@ export const ModelSpec = z.object({
         .describe('A subject without a record that matches has no label; all have one if absent.'),
     })
     .optional()
-    .describe('The label that the model predicts; for logistic and trees.'),
-  items: attribute.optional().describe('A query attribute whose buckets are the items; for kind items.'),
+    .describe('Only stored Tasks have it. Use spec.fit.'),
+  items: attribute.optional().describe('A query attribute whose buckets are the items.'),
   rounds: z
     .int()
     .min(1)
     .max(MAX_ROUNDS)
     .optional()
-    .describe(
-      'Most rounds; the last of several measures the quality. If absent, 3 for logistic, 2 for items and 6 for trees.',
-    ),
+    .describe('The number of rounds, 1 or 2. The second measures the quality. If absent, 2.'),
   targetAuc: z
     .string()
     .regex(/^0[.][5-9][0-9]{0,2}$/)
     .max(5)
     .optional()
-    .describe('Training stops when the measured AUC reaches this, such as "0.85".'),
+    .describe('Only stored Tasks have it.'),
 });
 export const TrainedModel = z.object({
   kind,

@@ -19,7 +19,7 @@ export const moduleDigest = (bytes: Uint8Array): string => sha256Hex(bytes);
 export const moduleBytes = (code: string): Uint8Array =>
   Uint8Array.from(atob(code), (character) => character.charCodeAt(0));
 
-export const programOf = (spec: TaskSpec): Program | undefined => (spec.compute ?? spec.train)?.program;
+export const programOf = (spec: TaskSpec): Program | undefined => spec.compute?.program;
 /** Returns the spec as it is stored in the task's record. */
 export const withoutModule = ({ module: _code, ...spec }: TaskSpec): TaskSpec => spec;
 

@@ -123,7 +123,7 @@ describe('H5: a Vault that does not answer a challenge', () => {
   test('of a round lets the training complete, at the lower charge', () => {
     const world = aWorldForTraining();
     const parent = world.submit(aTrainTask());
-    const rounds = [1, 2, 3].map(
+    const rounds = [1, 2, 3, 4].map(
       () => world.runTo(world.submit(roundCommand(world, parent)), 'awaiting_settlement').uid,
     );
     challenge(world, parent, { ...SLICE, round: 2 });

@@ -109,10 +109,10 @@ describe('a confirmed challenge', () => {
     expect(told).toEqual(['loses 1%', 'loses 10%']);
   });
 
-  test.each([2, 3])('H2: of a round fails its training, with %i of 3 rounds verified', (done) => {
+  test.each([3, 4])('H2: of a round fails its training, with %i of 4 rounds verified', (done) => {
     const world = aWorldForTraining();
     const parent = world.submit(aTrainTask());
-    const rounds = [1, 2, 3].map(
+    const rounds = [1, 2, 3, 4].map(
       (number) =>
         world.runTo(world.submit(roundCommand(world, parent)), number <= done ? 'awaiting_settlement' : 'dispatched')
           .uid,
@@ -130,7 +130,8 @@ describe('a confirmed challenge', () => {
     expect(rounds.map((uid) => world.task(uid).state)).toEqual([
       'completed',
       'rejected',
-      done === 3 ? 'completed' : 'rejected',
+      'completed',
+      done === 4 ? 'completed' : 'rejected',
     ]);
     expect(escrow(world).locked).toBe(0n);
     expect(under(world, 'model/')).toEqual([]);

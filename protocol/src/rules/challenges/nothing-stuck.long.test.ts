@@ -12,7 +12,7 @@ import { challengeCommand, replayedCommand, reviewerCommand, slashesOf } from '.
 import { aGenesis, enterprises, submitters, vaultNames } from '../../testing/genesis.ts';
 import { aDeparture } from '../../testing/governance/joining.ts';
 import { closeEpoch, enact } from '../../testing/governance/proposals.ts';
-import { aTrainTask, aWorldForTraining, roundCommand } from '../../testing/rounds.ts';
+import { aRemovedTrainTask, aTrainTask, aWorldForTraining, roundCommand } from '../../testing/rounds.ts';
 import { removeCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
 import { approveVersion } from '../../testing/governance/version-change.ts';
@@ -82,7 +82,7 @@ const walk = (seed: number): World => {
     () =>
       go(
         world.submit(
-          aTrainTask()
+          (world.state.must('meta').protocolVersion === 3 ? aRemovedTrainTask() : aTrainTask())
             .named(`train-${world.height}`)
             .epsilon('0.2')
             .deadline(pick([20, 600])),

@@ -22,6 +22,7 @@ import { changeLock, freeBalanceOf } from '../admission/escrow.ts';
 import { isReplayable } from './review-inputs.ts';
 import { askForReviews, type ChallengedStep } from './reviews.ts';
 import { joinStep } from '../joins/join-reviews.ts';
+import { isRemovedTraining } from '../resolution/removed-trainings.ts';
 import { isPilot } from '../../governance/pilot.ts';
 
 type Open = CommandOf<'challenge.open'>;
@@ -56,6 +57,11 @@ const inWindow = (task: TaskRecord, now: number): DispatchedTask | ChallengeRefu
     return no('AlreadyChallenged', `The result of task ${name} has been found invalid already.`);
   if (task.readyAt !== undefined || now >= (task.windowEnd ?? task.deadline))
     return no('WindowClosed', `The challenge window of task ${name} has ended, and its result is final.`);
+  if (isRemovedTraining(task.spec))
+    return no(
+      'NotReplayable',
+      `Task ${name} is a removed kind of training, which no enclave of this release can replay.`,
+    );
   return isReplayable(task)
     ? task
     : no(

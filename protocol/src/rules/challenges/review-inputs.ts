@@ -2,6 +2,7 @@
 import type { TaskRecord } from '../../task/task-record.ts';
 import type { Draft } from '../common/draft.ts';
 import { keepModule, programOf } from '../admission/modules.ts';
+import { isRemovedTraining } from '../resolution/removed-trainings.ts';
 
 /**
  * Whether a review can replay the task. Parsing an image uses floating point, so its output may
@@ -26,10 +27,11 @@ export const dropModel = (draft: Draft, { uid, spec }: TaskRecord): void => {
 };
 
 /**
- * False if the masters were halted for so long that the code expired, which makes a replay
- * impossible.
+ * False if a replay is impossible: the masters were halted for so long that the code expired, or the task is a removed
+ * kind of training.
  */
 export const hasProgram = (draft: Draft, { spec }: TaskRecord): boolean => {
+  if (isRemovedTraining(spec)) return false;
   const program = programOf(spec);
   return !program || draft.get('module', program.digest) !== undefined;
 };

@@ -7,14 +7,13 @@ import { termsOf } from '../../task/authorization.ts';
 import { MAX_PARENT_NAME } from '../../task/rounds.ts';
 import { ceilDiv, epsilonPrice, fuelPrice, totalOf, vaultsPrice } from '../admission/fees.ts';
 import { codeProblem } from '../admission/modules.ts';
+import { removedTrainingProblem } from '../resolution/removed-trainings.ts';
 import { resolveTrain, roundPlans } from '../resolution/train-plan.ts';
 import { predicatesProblem, submittedRoundProblem, type TaskClassRules } from './task-class.ts';
 
 const trainProblem = (train: Train, { usage }: TaskSpec): string | undefined => {
   if (usage !== 'training') return `a model is trained for usage training, not ${usage}`;
-  const { features = [], label } = train.model;
-  const conditions = [train.where, label?.where, label?.known, ...features.map(({ where }) => where)];
-  return predicatesProblem(conditions.flatMap((where = []) => where));
+  return predicatesProblem(train.where ?? []);
 };
 
 /**
@@ -46,6 +45,7 @@ export const trainClass: TaskClassRules = {
   rowsSection: 'fit',
   validate: (spec) =>
     submittedRoundProblem(spec) ??
+    removedTrainingProblem(spec) ??
     (spec.fit ? fitProblem(spec.fit, spec) : trainProblem(spec.train!, spec)) ??
     codeProblem(spec),
   validateName: (name) =>

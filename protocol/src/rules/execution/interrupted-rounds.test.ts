@@ -17,7 +17,7 @@ const DAY_MS = 86_400_000;
 const steps = ['answer', 'ready', 'release'] as const;
 type Step = (typeof steps)[number];
 
-/** A training of three rounds that needs all three Vaults. */
+/** A training of four rounds that needs all three Vaults. */
 const begun = (genesis = aPilot(), maxFee = '30') => {
   const world = aWorldForTraining(genesis);
   const uid = world.submit(
@@ -66,6 +66,7 @@ describe('I2: a training that an outage interrupts', () => {
     const repeat = run();
     expect(repeat).toMatchObject({ name: 'tea-round-02-000001', spec: { round: { ...lost.spec.round, repeat: 1 } } });
     expect(run().spec.round).not.toHaveProperty('repeat');
+    run();
     world.settle();
     expect(parent()).toMatchObject({
       state: 'completed',
@@ -98,8 +99,7 @@ describe('I2: a training that an outage interrupts', () => {
     world.time += DAY_MS;
     world.followUp();
     world.propose(...vaultNames.map((vault) => returnCommand(world, vault)));
-    run();
-    run();
+    while (nextRound(parent())) run();
     expect(parent().training?.stoppedBy).toBe('Rounds');
   });
 

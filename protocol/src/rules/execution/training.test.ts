@@ -10,15 +10,21 @@ import { aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
 import { digestOf } from '../../testing/keys.ts';
 import { aggregateCommand, anOffer, enclaveKey, registerCommand, removeCommand } from '../../testing/statements.ts';
 import { aTask, type AdmitCommand } from '../../testing/task.ts';
-import { aTrainTask, aWorldForTraining, FOR_TRAINING, roundCommand } from '../../testing/rounds.ts';
+import {
+  aRecommendationTask,
+  aTrainTask,
+  aWorldForTraining,
+  FOR_TRAINING,
+  roundCommand,
+} from '../../testing/rounds.ts';
 import type { World } from '../../testing/world.ts';
 import { bandSubjects } from '../resolution/compute-load.ts';
 import { isTerminal } from '../common/lifecycle.ts';
 import { nextRound } from './training.ts';
 
 const [alder, birch, cedar] = vaultNames as [string, string, string];
-/** A Vault of band 1, and the fuel of three features for its subjects. */
-const A_SLICE = parseSym('0.75') + 15n * BigInt(bandSubjects(aPolicy(), 1));
+/** A Vault of band 1, and the fuel of two features for its subjects. */
+const A_SLICE = parseSym('0.75') + 10n * BigInt(bandSubjects(aPolicy(), 1));
 const sum = (amounts: readonly (bigint | undefined)[]): bigint =>
   amounts.reduce<bigint>((all, one = 0n) => all + one, 0n);
 const escrow = (world: World) => world.state.must('escrow', world.address('roastery'));
@@ -56,30 +62,32 @@ const released = (world: World, round: string): void => {
 };
 
 describe('a training that goes well', () => {
-  test('I1, K1: three rounds over three Vaults, each with its own evidence, charge and settlement', () => {
+  test('I1, K1: four rounds over three Vaults, each with its own evidence, charge and settlement', () => {
     const { world, parent, rounds, run, settled } = begun();
     expect(escrow(world).locked).toBe(parent().quote);
     run();
     world.settle();
     run();
     run();
+    run();
     expect(parent()).toMatchObject({
       state: 'awaiting_settlement',
       parts: [],
-      training: { stoppedBy: 'Rounds', unsettled: 2 },
+      training: { stoppedBy: 'Rounds', unsettled: 3 },
     });
     expect(settled().state).toBe('completed');
     expect(rounds().map(({ name, state, batch, survivors }) => [name, state, batch, survivors])).toEqual([
       ['tea-round-01', 'completed', 1n, vaultNames],
       ['tea-round-02', 'completed', 2n, vaultNames],
       ['tea-round-03', 'completed', 2n, vaultNames],
+      ['tea-round-04', 'completed', 2n, vaultNames],
     ]);
-    expect(new Set(rounds().map(({ evidence }) => evidence)).size).toBe(3);
+    expect(new Set(rounds().map(({ evidence }) => evidence)).size).toBe(4);
     expect(sum(rounds().map(({ charge }) => charge))).toBe(parent().quote);
     const base = parseSym('1');
     const epsilon = parseSym('2');
     const aggregator = parseSym('0.5');
-    expect(parent().quote).toBe(base + epsilon + 3n * (3n * A_SLICE + aggregator));
+    expect(parent().quote).toBe(base + epsilon + 4n * (3n * A_SLICE + aggregator));
     expect(world.state.must('odometer', `${alder}/training/retail.purchase`).spent).toBe(rhoOfEpsilon(500_000n));
   });
 
@@ -97,15 +105,17 @@ describe('a training that goes well', () => {
 
   test('I3: rounds settle in the epochs in which they are verified, and outlive the signature', () => {
     const genesis = aGenesis({ policy: { ...aPolicy(), epoch: { lengthMs: 60_000 } } });
-    const task = aTrainTask({ rounds: 2 }).expiring(new Date(genesis.time + 10_000).toISOString());
+    const task = aTrainTask().expiring(new Date(genesis.time + 10_000).toISOString());
     const { world, parent, rounds, run, settled } = begun(task, genesis);
     run();
     world.advance(60_000);
-    run();
+    while (nextRound(parent())) run();
     const { epoch, policyVersion, semanticVersion } = parent();
     expect(settled().state).toBe('completed');
     expect(rounds().map(({ batch }) => world.state.must('settlement', String(batch)).epoch)).toEqual([
       epoch,
+      epoch + 1,
+      epoch + 1,
       epoch + 1,
     ]);
     expect(rounds()[1]).toMatchObject({ epoch, policyVersion, semanticVersion });
@@ -116,11 +126,11 @@ describe('before the first round', () => {
   test.each([
     ['FeeAboveMaximum', aTrainTask().maxFee('8')],
     ['SpecInvalid', aTrainTask().epsilon('0.000001')],
-    ['SpecInvalid', aTrainTask().with({ train: undefined })],
+    ['SpecInvalid', aTrainTask().with({ fit: undefined })],
     ['SpecInvalid', aTrainTask().usage('marketing')],
     ['SpecInvalid', aTrainTask().named('n'.repeat(48))],
-    ['SpecInvalid', aTask().with({ train: aTrainTask().spec().train })],
-    ['UnknownAttribute', aTrainTask({ label: { where: [{ attribute: 'products', in: ['tea'] }] } })],
+    ['SpecInvalid', aTask().with({ train: aRecommendationTask().spec().train })],
+    ['UnknownAttribute', aRecommendationTask({ items: 'products' })],
   ])('T6: %s costs nothing (%#)', (code, task) => {
     const world = aWorldForTraining();
     expect(world.task(world.submit(task))).toMatchObject({ state: 'rejected', rejection: { code }, charge: 0n });
@@ -194,8 +204,9 @@ describe('I2: a stop rule completes the parent with the model so far', () => {
 
   test('budget: another task has used it up before round 2', () => {
     const { world, next, run, settled } = begun();
-    run();
-    const other = world.submit(aTask().usage('training').epsilon('0.92'));
+    const leftMicroRho = rhoOfEpsilon(1_000_000n) - run().plan!.microRho;
+    const epsilon = Math.floor(Math.sqrt(2 * Number(leftMicroRho))) / 1000;
+    const other = world.submit(aTask().usage('training').epsilon(`${epsilon}`));
     expect(world.task(next())).toMatchObject({ rejection: { code: 'BudgetExhausted' }, charge: 0n });
     world.block({ type: 'task.cancel', uid: other });
     expect(settled()).toMatchObject({ state: 'completed', training: { stoppedBy: 'Budget' } });
@@ -232,8 +243,9 @@ describe('Vaults that leave', () => {
     const journal = world.state.must('journal', cedar);
     world.block(registerCommand(world, anOffer(cedar, { domains: FOR_TRAINING, revision: 2, journal })));
     expect(run().parts.map(({ vault }) => vault)).toEqual([alder, birch]);
+    run();
     expect(settled().state).toBe('completed');
-    expect(sum(rounds().map(({ charge }) => charge))).toBe(parent().quote! - 2n * A_SLICE);
+    expect(sum(rounds().map(({ charge }) => charge))).toBe(parent().quote! - 3n * A_SLICE);
   });
 
   test('I2: without the quorum the round fails, and the parent with it; the finished round is settled', () => {

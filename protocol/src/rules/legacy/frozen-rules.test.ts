@@ -6,7 +6,7 @@ import { parseSym } from '../../core/amounts.ts';
 import { aGenesis } from '../../testing/genesis.ts';
 import { accept, aProposal, closeEpoch } from '../../testing/governance/proposals.ts';
 import { announceVersion, stepUp } from '../../testing/governance/version-change.ts';
-import { aTrainTask, aWorldForTraining, roundCommand } from '../../testing/rounds.ts';
+import { aCatalogueOfItems, aRecommendationTask, aWorldForTraining, roundCommand } from '../../testing/rounds.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
 import { simulateProposal } from '../apply.ts';
@@ -30,7 +30,7 @@ const expectPaidOnce = (world: World, uids: readonly string[]): void => {
 
 test('X4: the module is the one that protocol/scripts/freeze-rules.ts builds', () => {
   const bundle = readFileSync(new URL('gen/release-10-rules.js', import.meta.url));
-  expect(hash('sha256', bundle)).toBe('d10d38f84a951aae593c1906f681ccbf09c7b3f85b5d9b0e9eef77aafc93c7c3');
+  expect(hash('sha256', bundle)).toBe('2b3f81966818143a6385c34e79bb2a4b2d7fa5a8d05b8c9daa13e47ad7cebdfe');
 });
 
 describe.each(FROZEN_VERSIONS)('X4: a group of version %i', (protocolVersion) => {
@@ -63,20 +63,20 @@ describe.each(FROZEN_VERSIONS)('X4: a group of version %i', (protocolVersion) =>
 });
 
 test.each(FROZEN_VERSIONS.filter((version) => version >= 3))(
-  'X4, I1: a training of version %i that is in its second round at the vote runs to its end',
+  'X4, I1: a training of version %i that is in its first round at the vote runs to its end',
   (protocolVersion) => {
-    const world = aWorldForTraining(aGenesis({ protocolVersion }));
-    const parent = world.submit(aTrainTask());
+    const world = aWorldForTraining(aGenesis({ protocolVersion, catalogue: aCatalogueOfItems() }));
+    const parent = world.submit(aRecommendationTask());
     const runRound = (state: 'dispatched' | 'awaiting_settlement'): string =>
       world.runTo(world.submit(roundCommand(world, parent)), state).uid;
-    const [first, second] = [runRound('awaiting_settlement'), runRound('dispatched')];
+    const first = runRound('dispatched');
 
     stepUp(world);
-    world.runTo(second, 'awaiting_settlement');
-    const third = runRound('awaiting_settlement');
+    world.runTo(first, 'awaiting_settlement');
+    const second = runRound('awaiting_settlement');
     world.settle();
     expect(world.task(parent)).toMatchObject({ state: 'completed', training: { stoppedBy: 'Rounds' } });
-    expectPaidOnce(world, [first, second, third]);
+    expectPaidOnce(world, [first, second]);
   },
 );
 

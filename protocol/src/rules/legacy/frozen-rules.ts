@@ -34,3 +34,6 @@ export function* frozenPlans(...terms: Terms): Generator<Plan> {
     if (resolved.ok) yield resolved.value.plan;
   }
 }
+
+/** The step between the rounds of a removed kind of training, so that its saved result verifies. */
+export const frozenTrainingStep: Release10['trainingStep'] = (...round) => release10().trainingStep(...round);

@@ -23,7 +23,7 @@ const DECLINED = { kind: 'refused', code: 'ApprovalDeclined', message: 'no' } as
 
 /** Alder and birch have a rule for the submitter, and cedar has none. */
 const aHeldTask = (task = aTask().quorum(3)) => {
-  const world = task.spec().train ? aWorldForTraining() : World.ready();
+  const world = task.spec().fit ? aWorldForTraining() : World.ready();
   const actor = world.address('roastery');
   for (const vault of [ALDER, BIRCH]) {
     const { registeredAt: _, ...offer } = world.state.must('vault', vault);

@@ -4,7 +4,7 @@
  */
 import { parseEpsilon, rhoOfEpsilon } from '../../core/amounts.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
-import { scoreOfProbability } from '../../plan/models/learners.ts';
+import { scoreOfProbability } from '../../plan/models/scoring.ts';
 import { integerSqrt } from '../../privacy/gaussian.ts';
 import { epsilonShare } from '../../plan/output-noise.ts';
 import type { PlanFeature } from '../../plan/models/plan.ts';

@@ -48,7 +48,7 @@ export const featureResolverOf = ({ semantics, domain, used }: RecordSelection):
   },
 });
 
-export const resolveModule = (
+const resolveModule = (
   program: Program,
   records: RecordSelection,
   keptColumns: readonly string[] = [],

@@ -166,8 +166,8 @@ test('X1, X3: a log with a training and a compute task replays from its bytes to
     { name: 'retail.purchase', usages: ['marketing', 'training'], classes: ['compute', 'train'] },
   ];
   world.block(...vaultNames.map((vault) => registerCommand(world, anOffer(vault, { domains, revision: 1 }))));
-  const parent = world.submit(aTrainTask({ rounds: 2 }));
-  for (let round = 0; round < 2; round++) world.runTo(world.submit(roundCommand(world, parent)), 'completed');
+  const parent = world.submit(aTrainTask());
+  for (let round = 0; round < 4; round++) world.runTo(world.submit(roundCommand(world, parent)), 'completed');
   const { uid } = world.runTo(world.submit(computing(own)), 'completed');
   const { state } = logOf(world).reduce((at, line) => {
     const step = replayNext(at, encodeLogged(line), world);

@@ -1,7 +1,7 @@
 /**
  * Turns `spec.fit` into a training (rules T1, S6). Its columns are those of the plan's rows:
  *
- *   a regression or trees   each feature's number or indicators, the label, 1 if none is NULL
+ *   a regression            each feature's number or indicators, the label, 1 if none is NULL
  *   survival                the time, any group's index, the event, 1 if none is NULL
  *   cox                     the features, the time, the event, 1 if none is NULL
  *   poisson                 the features, any exposure time, the count, 1 if none is NULL
@@ -35,25 +35,27 @@ interface KindRules {
   readonly usualRounds: number;
 }
 
-const UNWEIGHTED: Readonly<Record<Exclude<FitSpec['kind'], 'poisson'>, KindRules>> = {
-  linear: { trains: 'ols', needs: ['label'], takes: [], usualRounds: 3 },
-  logistic: { trains: 'logit', needs: ['label'], takes: ['rounds'], usualRounds: 5 },
-  trees: { trains: 'trees', needs: ['label'], takes: ['rounds'], usualRounds: 6 },
+const WEIGHTED_OPTIONS = ['method', 'revision', 'formula', 'rounds'] as const;
+/** A regression has `method: weighted`, in which unusual people get less weight. */
+const KINDS: Readonly<Record<Exclude<FitSpec['kind'], 'trees'>, KindRules>> = {
   predictor: { trains: 'predictor', needs: ['label'], takes: ['rounds'], usualRounds: 8 },
   survival: { trains: 'survival', needs: ['time', 'event'], takes: ['by', 'until'], usualRounds: 1 },
-  cox: { trains: 'cox', needs: ['time', 'event'], takes: ['until', 'rounds'], usualRounds: 6 },
-};
-const WEIGHTED_OPTIONS = ['method', 'revision', 'formula', 'rounds'] as const;
-/** The rules with `method: weighted`, in which unusual people get less weight. */
-const WEIGHTED: Readonly<Record<FitSpec['kind'], KindRules>> = {
-  ...UNWEIGHTED,
   linear: { trains: 'ols', needs: ['label'], takes: WEIGHTED_OPTIONS, usualRounds: 6 },
   logistic: { trains: 'logit', needs: ['label'], takes: [...WEIGHTED_OPTIONS, 'risks'], usualRounds: 7 },
   poisson: { trains: 'poisson', needs: ['label', 'method'], takes: [...WEIGHTED_OPTIONS, 'time'], usualRounds: 7 },
   cox: { trains: 'cox', needs: ['time', 'event'], takes: [...WEIGHTED_OPTIONS, 'until'], usualRounds: 7 },
 };
-const rulesOf = ({ kind, method }: FitSpec): KindRules =>
-  method || kind === 'poisson' ? WEIGHTED[kind] : UNWEIGHTED[kind];
+/** No such fit runs (`removed-trainings.ts`). The privacy cost of a stored one follows from its rounds. */
+const REMOVED = {
+  trees: { trains: 'trees', needs: ['label'], takes: ['rounds'], usualRounds: 6 },
+  linear: { trains: 'ols', needs: ['label'], takes: [], usualRounds: 3 },
+  logistic: { trains: 'logit', needs: ['label'], takes: ['rounds'], usualRounds: 5 },
+  cox: { trains: 'cox', needs: ['time', 'event'], takes: ['until', 'rounds'], usualRounds: 6 },
+} as const satisfies Record<string, KindRules>;
+const rulesOf = ({ kind, method }: FitSpec): KindRules => {
+  if (kind === 'trees') return REMOVED.trees;
+  return !method && (kind === 'linear' || kind === 'logistic' || kind === 'cox') ? REMOVED[kind] : KINDS[kind];
+};
 
 const OPTIONS: readonly Option[] = [
   'label',

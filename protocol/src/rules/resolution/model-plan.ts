@@ -2,13 +2,12 @@
  * Translates features and models from query attributes into canonical ones (rules S2, S6). A model
  * that can't be trained is rejected before it costs anything.
  */
-import { hex } from '../../core/encoding/bytes.ts';
-import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import type { PlanPredicate, PlanWhere } from '../../plan/predicate.ts';
 import type { Predicate } from '../../catalogue/predicate-spec.ts';
 import { measureOf } from './measures.ts';
 import { invalid, resolved, type Derived, type Resolved } from './outcome.ts';
-import { learners } from '../../plan/models/learners.ts';
+import { MAX_ITEM_ROUNDS } from '../../plan/models/items.ts';
+import { scoringKinds } from '../../plan/models/scoring.ts';
 import type { PlanFeature, PlanModel, PlanTraining } from '../../plan/models/plan.ts';
 import type { Feature, ModelSpec, TrainedModel } from '../../plan/models/spec.ts';
 
@@ -24,7 +23,6 @@ export interface FeatureResolver {
 export type Using<T> = { readonly value: T; readonly used: readonly Derived[] };
 type ResolvedUsing<T> = Resolved<Using<T>>;
 
-const canonicalHex = (value: unknown): string => hex(encodeCanonical(value));
 const daysOf = (where: PlanWhere): Extract<PlanPredicate, { op: 'days' }>[] =>
   where.flat().filter((p) => p.op === 'days');
 
@@ -89,22 +87,20 @@ export const resolveFeatures = (
   return resolved({ value, used });
 };
 
-const indicatorFeature = (name: string, where: Predicate[]): Feature => ({
-  name,
+/** Returns the feature that says whether a subject has a record of the item. */
+export const itemFeature = (attribute: string, item: string): Feature => ({
+  name: item,
   kind: 'count',
-  where,
+  where: [{ attribute, in: [item] }],
   most: 1,
   scale: 'linear',
 });
-/** Returns the feature that says whether a subject has a record of the item. */
-export const itemFeature = (attribute: string, item: string): Feature =>
-  indicatorFeature(item, [{ attribute, in: [item] }]);
 
-type Columns = Pick<PlanTraining, 'features' | 'label' | 'known'>;
-
-/** A model of kind `items` has no label, and one indicator for each bucket of its attribute. */
-const resolveItems = (spec: ModelSpec, resolver: FeatureResolver): ResolvedUsing<Columns> => {
-  const { items } = spec;
+/** A model of kind `items` has one indicator for each bucket of its attribute. */
+export const resolveTraining = (spec: ModelSpec, resolver: FeatureResolver): ResolvedUsing<PlanTraining> => {
+  const { items, rounds = MAX_ITEM_ROUNDS } = spec;
+  if (rounds > MAX_ITEM_ROUNDS)
+    return invalid(`a model of kind items takes 1 to ${MAX_ITEM_ROUNDS} rounds, not ${rounds}`);
   const stray = (['features', 'label', 'targetAuc'] as const).find((field) => spec[field] !== undefined);
   if (stray) return invalid(`a model of kind items takes no "${stray}"`);
   if (items === undefined) return invalid('a model of kind items needs "items", an attribute with buckets');
@@ -117,77 +113,14 @@ const resolveItems = (spec: ModelSpec, resolver: FeatureResolver): ResolvedUsing
   const itemFeatures = resolveFeatures(asked, resolver);
   if (!itemFeatures.ok) return itemFeatures;
   const { value: features, used } = itemFeatures.value;
-  return resolved({ value: { features }, used });
-};
-
-const withoutDays = (where: PlanWhere): PlanWhere => where.filter(([first]) => first!.op !== 'days');
-
-/** A feature leaks the label if it has the label's conditions and their days overlap. */
-const leaksLabel = (feature: PlanWhere, label: PlanWhere): boolean => {
-  const areDaysDisjoint = daysOf(feature).some((a) =>
-    daysOf(label).some((b) => a.column === b.column && (a.until <= b.from || b.until <= a.from)),
-  );
-  return !areDaysDisjoint && canonicalHex(withoutDays(feature)) === canonicalHex(withoutDays(label));
-};
-
-/** Says why a model could learn nothing from this label. `known` marks those who have a label. */
-const labelProblem = (
-  features: readonly PlanFeature[],
-  label: PlanFeature,
-  known: PlanFeature | undefined,
-): string | undefined => {
-  if (known && canonicalHex(known.where) === canonicalHex(label.where))
-    return 'label.known equals label.where, so every label would be yes';
-  const leaking = features.find(({ where }) => leaksLabel(where, label.where));
-  if (!leaking) return undefined;
-  return `feature ${leaking.name} reads the records that make the label; end its days before the label's begin, or remove it`;
-};
-
-const resolveLabelled = (
-  { kind, features, label, items }: ModelSpec,
-  resolver: FeatureResolver,
-): ResolvedUsing<Columns> => {
-  if (items !== undefined) return invalid(`a model of kind ${kind} takes no "items"`);
-  if (!features || !label) return invalid(`a model of kind ${kind} needs "${features ? 'label' : 'features'}"`);
-  const inputs = resolveFeatures(features, resolver);
-  if (!inputs.ok) return inputs;
-  const indicators = [indicatorFeature('label', label.where)];
-  if (label.known) indicators.push(indicatorFeature('known', label.known));
-  const labels = resolveFeatures(indicators, resolver);
-  if (!labels.ok) return labels;
-
-  const planFeatures = inputs.value.value;
-  const [planLabel, known] = labels.value.value;
-  const problem = labelProblem(planFeatures, planLabel!, known);
-  if (problem !== undefined) return invalid(problem);
-  return resolved({
-    value: { features: planFeatures, label: planLabel!, ...(known && { known }) },
-    used: [...inputs.value.used, ...labels.value.used],
-  });
-};
-
-/** "0.85" becomes 850. */
-const thousandthsOf = (fraction: string): number => Number(fraction.slice('0.'.length).padEnd(3, '0'));
-
-export const resolveTraining = (spec: ModelSpec, resolver: FeatureResolver): ResolvedUsing<PlanTraining> => {
-  const { least, usual, most } = learners[spec.kind].rounds;
-  const { kind, rounds = usual, targetAuc } = spec;
-  if (rounds < least || rounds > most)
-    return invalid(`a model of kind ${kind} takes ${least} to ${most} rounds, not ${rounds}`);
-  const columns = kind === 'items' ? resolveItems(spec, resolver) : resolveLabelled(spec, resolver);
-  if (!columns.ok) return columns;
-  const { value: planColumns, used } = columns.value;
-  const training: PlanTraining = { kind, ...planColumns, rounds };
-  if (targetAuc === undefined) return resolved({ value: training, used });
-  if (rounds < 3) return invalid(`targetAuc can save no round of ${rounds}; allow at least 3, or remove it`);
-  return resolved({ value: { ...training, targetAuc: thousandthsOf(targetAuc) }, used });
+  return resolved({ value: { kind: 'items', features, rounds }, used });
 };
 
 export const resolveModel = (
   { kind, features, parameters }: TrainedModel,
   resolver: FeatureResolver,
 ): ResolvedUsing<PlanModel> => {
-  const problem = learners[kind].problem(features.length, parameters);
+  const problem = scoringKinds[kind].problem(features.length, parameters);
   if (problem) return invalid(`the model does not fit its kind ${kind}: ${problem}`);
   const inputs = resolveFeatures(features, resolver);
   if (!inputs.ok) return inputs;

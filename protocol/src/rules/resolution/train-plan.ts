@@ -3,34 +3,25 @@
  * `spec.round` alone, so each Vault and `verify` can derive it independently.
  */
 import { parseEpsilon, rhoOfEpsilon } from '../../core/amounts.ts';
-import { trainingOf, type PlanCompute, type PlanProgram, type PlanVector } from '../../plan/compute-plan.ts';
+import { trainingOf, type PlanCompute, type PlanVector } from '../../plan/compute-plan.ts';
 import type { PlanTraining } from '../../plan/models/plan.ts';
 import { roundOf, roundRho } from '../../plan/models/training.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { resolveTraining, type Using } from './model-plan.ts';
+import { resolveTraining } from './model-plan.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { FitSpec } from '../../plan/fits/spec.ts';
 import type { TaskTerms } from '../../resources/task.ts';
 import type { TrainingRound, Train } from '../../resources/train.ts';
 import { computePlan } from './compute-plan.ts';
-import { featureResolverOf, resolveModule, resolveRecords } from './compute-program.ts';
+import { featureResolverOf, resolveRecords } from './compute-program.ts';
 import { fitTraining } from './fit-plan.ts';
 import { invalid, resolved, type Resolved } from './outcome.ts';
+import { removedTrainingProblem } from './removed-trainings.ts';
 import type { Resolution, Semantics } from './semantics.ts';
 import { resolveRows } from './sql-plan.ts';
 
 const tooManyRounds = (rounds: number): Resolved<Resolution> =>
   invalid(`privacy.epsilon is too small to be shared among ${rounds} rounds`);
-
-/** A round's sums are computed by the submitter's module, if any, or by the built-in program. */
-const trainingCompute = (
-  { value: training, used }: Using<PlanTraining>,
-  module: Using<PlanProgram> | undefined,
-  output: PlanVector,
-): Using<PlanCompute> => {
-  if (!module) return { value: { program: { kind: 'training', training }, output }, used };
-  return { value: { program: module.value, training, output }, used: [...used, ...module.used] };
-};
 
 /** Resolves `spec.train`. The plan has the first round's output, which `roundPlans` replaces. */
 const resolveTrainSection = (
@@ -43,14 +34,18 @@ const resolveTrainSection = (
   if (!records.ok) return records;
   const model = resolveTraining(asked.model, featureResolverOf(records.value));
   if (!model.ok) return model;
-  const module = asked.program && resolveModule(asked.program, records.value);
-  if (module && !module.ok) return module;
-  const training = model.value.value;
+  const { value: training, used } = model.value;
   const epsilon = parseEpsilon(terms.privacy.epsilon);
   const outputs = roundOutputs(training, epsilon);
   if (outputs.some(({ microRho }) => microRho < 1n)) return tooManyRounds(training.rounds);
-  const compute = trainingCompute(model.value, module?.value, outputs[0]!);
-  return computePlan(terms, policy, records.value, compute, { epsilon, microRho: rhoOfEpsilon(epsilon) });
+  const compute = { program: { kind: 'training', training }, output: outputs[0]! } as const;
+  return computePlan(
+    terms,
+    policy,
+    records.value,
+    { value: compute, used },
+    { epsilon, microRho: rhoOfEpsilon(epsilon) },
+  );
 };
 
 /** Resolves `spec.fit`, a training over the rows of a SQL statement, in the same way. */
@@ -79,6 +74,9 @@ export const resolveTrain = (
   policy: Policy,
   round?: TrainingRound,
 ): Resolved<Resolution> => {
+  // A training that was admitted before its kind was removed ends here, at its next round.
+  const removed = removedTrainingProblem(terms);
+  if (removed !== undefined) return invalid(removed);
   const whole = terms.fit
     ? resolveFitSection(terms, terms.fit, semantics, policy)
     : resolveTrainSection(terms, terms.train!, semantics, policy);

@@ -24,10 +24,10 @@ test.each([
 
 test('I1: each round of a training over many Vaults is wide', () => {
   const world = aWorldOfEnterprises(9, { domains: FOR_TRAINING });
-  const parent = world.submit(aTrainTask({ rounds: 2 }).epsilon('0.1').maxFee('100'));
-  const rounds = [1, 2].map(() => world.runTo(world.submit(roundCommand(world, parent)), 'awaiting_settlement'));
+  const parent = world.submit(aTrainTask().epsilon('0.1').maxFee('100'));
+  const rounds = [1, 2, 3, 4].map(() => world.runTo(world.submit(roundCommand(world, parent)), 'awaiting_settlement'));
   world.settle();
-  expect([...rounds.map(({ wide }) => wide), world.task(parent).state]).toEqual([true, true, 'completed']);
+  expect([...rounds.map(({ wide }) => wide), world.task(parent).state]).toEqual([true, true, true, true, 'completed']);
 });
 
 test('H5: each enterprise of a wide task that misses its review loses its own share', () => {

@@ -1,7 +1,7 @@
 /** For tests: puts a release's store under its masters, and reads what it shows and allows. */
 import { hash } from 'node:crypto';
 import type { VaultSpec } from '@scs/protocol/resources';
-import { policyInForce, useChecker } from '@scs/protocol/rules';
+import { isRemovedTraining, partsOf, policyInForce, questionOf, standingOf, useChecker } from '@scs/protocol/rules';
 import { isHeld, type TaskRecord } from '@scs/protocol/task';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { roundCommand } from '@scs/protocol/testing/rounds.ts';
@@ -10,7 +10,7 @@ import type { World } from '@scs/protocol/testing/world.ts';
 import { PolicyCache } from '@scs/proto';
 import { silent as log } from '@scs/runtime/testing/loggers.ts';
 import { Dividends } from '../../dividends/dividends.ts';
-import { Approvals } from '../../permissions/approvals.ts';
+import { Approvals, NOT_APPROVED } from '../../permissions/approvals.ts';
 import { Receipts } from '../../receipts/receipts.ts';
 import { readAuditView } from '../../store/budget/audit-view.ts';
 import { readSubjectRecords } from '../../store/subjects/subject-view.ts';
@@ -134,8 +134,16 @@ export const admitted = (world: World, task: AdmitCommand): TaskRecord => {
   return record;
 };
 
-/** Returns `allowed`, or the Vault's refusal. Throws if the masters reject the Task. */
+/**
+ * Returns `allowed`, or the Vault's refusal. Throws if the masters reject the Task. No Vault runs a removed training, so
+ * its verdict is that of the stored approvals alone.
+ */
 export const verdictOn = (vault: ReleasedVault, task: AdmitCommand): string => {
+  if (isRemovedTraining(task.spec)) {
+    const patterns = vault.approvals.requests.map((request) => ({ ...request, parts: partsOf(request) }));
+    const { state } = standingOf(questionOf(task.spec, OURS), patterns, vault.world.time);
+    return state === 'approved' ? 'allowed' : NOT_APPROVED.code;
+  }
   const record = admitted(vault.world, task);
   const own = ownResolution(record, vault);
   if (record.rejection || !own?.ok) throw new Error(`${task.name}: ${JSON.stringify(record.rejection ?? own)}`);

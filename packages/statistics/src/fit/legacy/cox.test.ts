@@ -17,11 +17,11 @@ const findingsOf = (feature: ReturnType<typeof listed>, noise: number, hessian =
     measured([0, 0, 0], noise),
     measured(diagonal(...hessian)),
   ];
-  const state = aFitState(design.training, sums, {
-    columns: hessian.map(() => ({ centre: 0.5, scale: 0.5 })),
-    coefficients: [0, 0, 0],
-    gradientBound: 1,
-  });
+  const state = aFitState(
+    design.training,
+    sums,
+    hessian.map(() => ({ centre: 0.5, scale: 0.5 })),
+  );
   return coxFindings(anOutcome(design, { ...state, parameters: [...state.parameters, 1, 1] }));
 };
 

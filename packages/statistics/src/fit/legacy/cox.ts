@@ -1,5 +1,5 @@
 /** Hazard ratios, each adjusted for the other features. */
-import { coxParameters, coxSums, fromTriangle, inner, type Vector } from '@scs/protocol/plan';
+import { coxColumns, coxSums, fromTriangle, inner, type Vector } from '@scs/protocol/plan';
 import { featureTerms, termName } from '../terms.ts';
 import { countedPeople, mapped, noisedCount } from '../estimates.ts';
 import type { FitFindings, FitOutcome } from '../findings.ts';
@@ -25,7 +25,7 @@ export const coxFindings = ({ columns, training, state, threshold }: FitOutcome)
   if (!newton) return { ...counted, problems: [] };
   const time = columns.at(-2)!;
   const terms = featureTerms(columns.slice(0, -1));
-  const scales = scalesOf(terms, coxParameters(training, state.parameters).columns);
+  const scales = scalesOf(terms, coxColumns(training, state.parameters));
   const jumps = jumpsOf(terms, scales);
   const [expected = 1, ...weighted] = fromTriangle(newton.hessian.values, newton.start.length)[0]!;
   const stretch = (path: Vector, weights: Vector): number => {

@@ -25,12 +25,8 @@ const findingsOf = (
     measured(diagonal(...hessian)),
     labelSquares,
   ];
-  const model = {
-    columns: gradient.map(() => ({ centre: 0.5, scale: 0.25 })),
-    coefficients: [0, 0, 0],
-    gradientBound: 1,
-  };
-  return regressionFindings(anOutcome(design, aFitState(design.training, sums, model)));
+  const columns = gradient.map(() => ({ centre: 0.5, scale: 0.25 }));
+  return regressionFindings(anOutcome(design, aFitState(design.training, sums, columns)));
 };
 
 test('a linear model is in the units of its columns', () => {

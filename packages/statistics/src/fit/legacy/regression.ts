@@ -1,6 +1,6 @@
 /** A regression's table, in the units of its columns. */
 import { ifSettable, mention, msg, noteOf, type Note } from '@scs/protocol/core';
-import { fromParameters, regressionSums, type Standardization } from '@scs/protocol/plan';
+import { regressionColumns, regressionSums, type Standardization } from '@scs/protocol/plan';
 import type { ModelTerm } from '@scs/planner/formats';
 import type { Coefficient } from '../../estimates.ts';
 import { Z95 } from '../../numbers/gaussian.ts';
@@ -45,7 +45,7 @@ export const regressionFindings = ({ columns, training, state }: FitOutcome): Fi
   const isLinear = training.kind === 'ols';
   const terms = featureTerms(columns);
   const label = termsOfColumn(columns.at(-1)!)[0]!;
-  const scales = scalesOf([...terms, label], fromParameters(state.parameters).columns);
+  const scales = scalesOf([...terms, label], regressionColumns(state.parameters));
   const outcome = isLinear ? scales.at(-1)! : { origin: 0, unit: 1 };
   const slopes = terms.map((_, i) => outcome.unit / scales[i]!.unit);
   const inference = inferenceOf(newton, meat, { isLinear, jumps: jumpsOf(terms, scales) });

@@ -1,11 +1,11 @@
 /** The cards of a predictor and of trees, from made-up sums of their rounds. */
 import { describe, expect, test } from 'vitest';
-import { MOMENT_WEIGHTS, ONE, range, roundRho, TREE_CUTS } from '@scs/protocol/plan';
+import { MOMENT_WEIGHTS, ONE, range, roundRho } from '@scs/protocol/plan';
 import type { FitColumn, PredictorModel, PredictorSums } from '@scs/protocol/plan';
 import { evenParameters, stateWith } from '@scs/protocol/testing/predictors.ts';
 import { designOf, listed, numeric } from '../testing/studies.ts';
 import { predictorFindings } from './findings.ts';
-import { treesCard } from './trees-card.ts';
+import { TREE_CUTS, treesCard } from '../legacy/trees-card.ts';
 
 const flag = (name: string): FitColumn => ({ ...listed(name), type: 'boolean' });
 const amount = (low: number): FitColumn => ({ ...numeric('y', low, low + 100_000), type: 'number', step: '1' });

@@ -14,21 +14,8 @@ import {
   type Draw,
   type RawRow,
 } from '../testing/predictors.ts';
-import { designOf, fitRows, listed, numeric } from '../testing/studies.ts';
 
 const RHO = 0.005;
-
-const trainTrees: typeof trainPredictor = (rows, rho, seed) => {
-  const columns = Object.entries(rows[0]!).map(([name, value]) =>
-    typeof value === 'boolean' ? listed(name) : numeric(name, 0, 100),
-  );
-  return fitRows(
-    designOf('trees', ...columns),
-    rows.map((row) => Object.values(row).map(Number)),
-    rho,
-    seed,
-  );
-};
 
 const fitsOf = (runs: number, fit: (seed: number) => Promise<ModelStatistics>) => Promise.all(range(runs).map(fit));
 const percent = (uniform: () => number): number => Math.floor(100 * uniform());
@@ -93,31 +80,29 @@ test('a missing answer counts as what it says about the label', async () => {
 });
 
 // Without noise a model learns its people by heart, and with much of it the measurement errs.
-test.each<[string, typeof trainPredictor, (uniform: () => number) => RawRow[string]]>([
-  ['predictors of yes or no', trainPredictor, (uniform) => uniform() < 0.3],
-  ['predictors of a class', trainPredictor, (uniform) => `c${Math.floor(3 * uniform())}`],
-  ['predictors of a number', trainPredictor, (uniform) => -20 * Math.log(uniform())],
-  ['trees', trainTrees, (uniform) => uniform() < 0.3],
+test.each<[string, (uniform: () => number) => RawRow[string]]>([
+  ['predictors of yes or no', (uniform) => uniform() < 0.3],
+  ['predictors of a class', (uniform) => `c${Math.floor(3 * uniform())}`],
+  ['predictors of a number', (uniform) => -20 * Math.log(uniform())],
 ])(
   'of 100 %s with a random label, at most 5 are trusted',
-  async (_, train, label) => {
+  async (_, label) => {
     const draw: Draw = (uniform) => ({
       a: percent(uniform),
       b: percent(uniform) % 8,
       c: uniform() < 0.2,
       y: label(uniform),
     });
-    const fits = await fitsOf(100, (seed) => train(drawRows(draw, 500, seed), [undefined, 5, 0.5][seed % 3], seed));
+    const fits = await fitsOf(100, (seed) =>
+      trainPredictor(drawRows(draw, 500, seed), [undefined, 5, 0.5][seed % 3], seed),
+    );
     expect(fits.filter(({ card }) => card)).toHaveLength(100);
     expect(fits.filter(({ trusted }) => trusted).length).toBeLessThanOrEqual(5);
   },
   300_000,
 );
 
-describe.each([
-  ['a predictor', trainPredictor],
-  ['trees', trainTrees],
-])('%s', (_, train) => {
+describe('a predictor of yes or no', () => {
   const rowsWith = (other: (y: boolean, chance: number) => boolean): RawRow[] =>
     drawRows(
       (uniform) => {
@@ -131,7 +116,7 @@ describe.each([
 
   test('a copy of the label is named', async () => {
     const fits = await fitsOf(8, (seed) =>
-      train(
+      trainPredictor(
         rowsWith((y) => y),
         RHO,
         seed,
@@ -142,7 +127,7 @@ describe.each([
 
   test('a rare category is no problem', async () => {
     const fits = await fitsOf(3, (seed) =>
-      train(
+      trainPredictor(
         rowsWith((_y, chance) => chance < 0.001),
         RHO,
         seed,

@@ -1,10 +1,11 @@
 /** Fits to plain rows without an executor, and made-up patients whose true model is known. */
 import { RANGE_PARTS, roundOf, roundRho, STEP_PARTS, type FitColumn, type FitSpec } from '@scs/protocol/plan';
 import { fitTraining } from '@scs/protocol/rules';
+import { trainOn } from '@scs/protocol/testing/training.ts';
 import { withNewestMethod } from '@scs/planner/internal/fit/method.ts';
 import type { FitDesign } from '@scs/planner/internal/formats/fit-design.ts';
 import { seededNormal, seededUniform } from '../../numbers/gaussian.ts';
-import { fitInProcess, totalsOfRows, withoutNoise } from '../rounds.ts';
+import { fitInProcess, statisticsUnder, totalsOfRows, withoutNoise } from '../rounds.ts';
 import type { ModelStatistics } from '../statistics.ts';
 
 /** A number, or the index of a listed value, for each column. NaN stands for NULL. */
@@ -82,6 +83,12 @@ export const fitRows = (
     const deviation = roundOf(training, round).bound * Math.sqrt((VAULTS * 500_000) / microRho);
     return exact(round, parameters).map((sum) => sum + BigInt(Math.round(deviation * normal())));
   });
+};
+
+/** The statistics of a saved fit of a removed kind, without noise. */
+export const savedFitOf = (design: FitDesign, rows: readonly PlainRow[]): ModelStatistics => {
+  const noise = withoutNoise({ vaults: 1, microRho: 1n, threshold: 60 });
+  return statisticsUnder(design, noise, trainOn(design.training, [rows.map(encoderOf(design))]));
 };
 
 export interface Study {

@@ -8,7 +8,16 @@ import { forecastOf } from '@scs/client/internal/fit/forecast.ts';
 import { fitLines } from '@scs/client/internal/fit/output/text.ts';
 import { sum } from '../estimates.ts';
 import { confounded } from '../testing/confounded.ts';
-import { designOf, designWith, fitRows, listed, mortality, numeric, type PlainRow } from '../testing/studies.ts';
+import {
+  designOf,
+  designWith,
+  fitRows,
+  listed,
+  mortality,
+  numeric,
+  savedFitOf,
+  type PlainRow,
+} from '../testing/studies.ts';
 
 const HALF_YEAR = 0.077;
 const FAMILIES = ['linear', 'logistic', 'poisson', 'cox'] as const;
@@ -75,10 +84,10 @@ describe('without noise', () => {
     expect(coefficients).toMatchObject([{ value: near(Math.log(0.2)) }, { rateRatio: { value: near(3, 2) } }]);
   });
 
-  test.each(['linear', 'logistic', 'cox'] as const)('the legacy %s fit agrees', async (kind) => {
+  test.each(['linear', 'logistic', 'cox'] as const)('a saved unweighted %s fit agrees', async (kind) => {
     const { design, sample } = confounded(kind);
     const rows = sample(1000, 1);
-    const legacy = await fitRows(designWith({ kind, method: undefined }, ...design.columns), rows);
+    const legacy = savedFitOf(designWith({ kind, method: undefined }, ...design.columns), rows);
     const { coefficients, weighting } = await fitRows(design, rows);
     expect(weighting!.removed.value).toBe(0);
     for (const [i, { value, standardError }] of coefficients.entries())

@@ -11,7 +11,7 @@
  * last round measured, and that round's sums. round-layout.ts lists the sums of each round.
  */
 import { ONE, range } from '../../models/fixed-point.ts';
-import type { NoisedSums, VectorSegment } from '../../models/learner.ts';
+import type { NoisedSums, VectorSegment } from '../../models/segments.ts';
 import type { PlanTraining } from '../../models/plan.ts';
 import type { ModelState } from '../../models/state.ts';
 import { baselineOf } from '../baseline.ts';

@@ -13,7 +13,7 @@
  */
 import { aucOf } from '../../models/auc.ts';
 import { ONE } from '../../models/fixed-point.ts';
-import type { QualityMeasurement } from '../../models/learner.ts';
+import type { QualityMeasurement } from '../../models/segments.ts';
 import { triangleSize } from '../../models/matrix.ts';
 import type { PlanTraining } from '../../models/plan.ts';
 import { TRENDS } from '../baseline.ts';

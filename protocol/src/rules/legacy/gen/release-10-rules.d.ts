@@ -3,6 +3,7 @@ import type { Catalogue } from '../../../catalogue/catalogue.ts';
 import type { OwnAttributesOf } from '../../../catalogue/own-attributes.ts';
 import type { MerkleMap } from '../../../core/merkle.ts';
 import type { Policy } from '../../../governance/policy.ts';
+import type * as Training from '../../../plan/models/training.ts';
 import type { Plan } from '../../../plan/plan.ts';
 import type { TaskSpec } from '../../../resources/task.ts';
 import type { RuleSet } from '../../common/rule-set.ts';
@@ -13,7 +14,9 @@ interface State {
 
 export type Terms = [spec: TaskSpec, catalogue: Catalogue, policy: Policy, epoch: number, own: OwnAttributesOf];
 
-export interface Release10 extends RuleSet<State> {
+type Rounds = Pick<typeof Training, 'roundOf' | 'roundRho' | 'roundSums' | 'trainingStep'>;
+
+export interface Release10 extends RuleSet<State>, Rounds {
   readonly State: new (map: MerkleMap) => State;
   readonly resolveTerms: (
     ...terms: [...Terms, version: number]

@@ -1,10 +1,9 @@
 /**
- * The interface that each kind of predictive model implements. A model trains in rounds. In each,
- * every subject contributes a vector, and the learner updates the model from the noised sum.
- * `training.ts` extends that vector with counts of the labels and a measurement of quality.
+ * A model trains in rounds. In each, every subject contributes a vector of one or more segments, and the model is
+ * updated from their noised sums.
  */
 import type { PlanFeature, PlanTraining, FeatureRow } from './plan.ts';
-import type { ModelFinding, ModelState, ModelQuality } from './state.ts';
+import type { ModelState, ModelQuality } from './state.ts';
 import type { Scratch } from '../person-guard.ts';
 
 /** A segment of a round's vector. */
@@ -27,29 +26,16 @@ export interface NoisedSums {
  */
 export type ModelCheck = (training: PlanTraining, round: number, parameters: readonly number[]) => boolean;
 
-export interface Learner {
-  readonly rounds: { readonly least: number; readonly usual: number; readonly most: number };
-  /** Returns the segment with the sums that the model learns from in this round. */
-  readonly part: (training: PlanTraining, round: number) => VectorSegment;
-  /** Builds the first model from the sums of round 0. `memory` is kept for later rounds. */
-  readonly start: (
-    training: PlanTraining,
-    noised: NoisedSums,
-    subjects: ModelState['subjects'],
-  ) => { parameters: number[]; memory: bigint[]; findings: ModelFinding[] };
-  /** Returns the parameters after a later round. Absent if round 0 learns everything. */
-  readonly improve?: (training: PlanTraining, noised: NoisedSums, state: ModelState) => number[];
-  readonly accepts: ModelCheck;
-  readonly measure: QualityMeasurement;
-  readonly scorer: Scorer;
-  /** Explains why these parameters are invalid for this many features, or returns undefined. */
-  readonly problem: (features: number, parameters: readonly number[]) => string | undefined;
-}
 export type Scorer = (
   features: readonly PlanFeature[],
   parameters: readonly number[],
   scratch: Scratch,
 ) => (row: FeatureRow) => number;
+export interface ScoringKind {
+  readonly scorer: Scorer;
+  /** Explains why these parameters are invalid for this many features, or returns undefined. */
+  readonly problem: (features: number, parameters: readonly number[]) => string | undefined;
+}
 export interface QualityMeasurement {
   readonly part: (training: PlanTraining, bound: number) => VectorSegment;
   readonly quality: (noised: NoisedSums, bound: number, state: ModelState) => ModelQuality;

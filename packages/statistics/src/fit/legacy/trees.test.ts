@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { MORE_BUDGET } from '@scs/protocol/core';
 import { ONE, range, roundRho, type ModelState } from '@scs/protocol/plan';
-import { about } from '../testing/about.ts';
-import { statisticsOf } from './statistics.ts';
-import { designOf, listed, numeric } from './testing/studies.ts';
+import { about } from '../../testing/about.ts';
+import { statisticsOf } from '../statistics.ts';
+import { designOf, listed, numeric } from '../testing/studies.ts';
 
 const design = designOf('trees', numeric('age', 20, 60), listed('a'), listed('b'), listed('y'));
 const { rounds, features } = design.training;

@@ -1,10 +1,10 @@
 /** Gives boosted trees a predictor's card, from the sums that their rounds have. */
-import { ONE, roundRho, TREE_CUTS, TREE_GAIN_DAMPING } from '@scs/protocol/plan';
+import { ONE, roundRho } from '@scs/protocol/plan';
 import type { PredictorCard } from '../../estimates.ts';
 import { sum } from '../estimates.ts';
 import type { FitOutcome } from '../findings.ts';
-import { aucOfBands } from './classes.ts';
-import { isNearlyPerfect } from './verdict.ts';
+import { aucOfBands } from '../predictor/classes.ts';
+import { isNearlyPerfect } from '../predictor/verdict.ts';
 
 /** The counts have half the bound of the first round's other sums, and so a fifth of its budget. */
 export const COUNTS_SHARE = 0.2;
@@ -29,11 +29,16 @@ const optimismOf = ({ training }: FitOutcome, auc: number, variation: number): n
 /** Beside a nearly perfect model, a column leaks if its splits explain this share of the label. */
 const LEAKING = 0.55;
 
+/** The first round cut each feature in so many places. */
+export const TREE_CUTS = 7;
+/** It added so many deviations of noise to the divisor of a cut's gain. */
+const GAIN_DAMPING = 16;
+
 /** The model's memory has the gain of each feature's cuts, damped by the first round's noise. */
 const leakingColumns = (outcome: FitOutcome, variation: number): string[] => {
   const { features } = outcome.training;
   const noise = noiseIn(outcome, 0, (1 - COUNTS_SHARE) / features.length);
-  const gainOfCopy = (ONE * variation ** 2) / (variation + Number(TREE_GAIN_DAMPING) * noise);
+  const gainOfCopy = (ONE * variation ** 2) / (variation + GAIN_DAMPING * noise);
   const gains = outcome.state.memory.map(Number);
   const bestGain = (feature: number): number =>
     Math.max(...gains.slice(feature * TREE_CUTS, (feature + 1) * TREE_CUTS));

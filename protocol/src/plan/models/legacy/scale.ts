@@ -1,8 +1,8 @@
 /**
  * Scales a feature to the range 0 to 1. The scale depends on its public bound, never on the data.
  */
-import { log2, ONE } from './fixed-point.ts';
-import type { PlanFeature } from './plan.ts';
+import { log2, ONE } from '../fixed-point.ts';
+import type { PlanFeature } from '../plan.ts';
 
 /**
  * The log scale divides the bound into at most 255 units, so cents and dollars give the same model.

@@ -4,11 +4,11 @@
  */
 import { ONE, treesOf, type PlanTraining, type Tree } from '@scs/protocol/plan';
 import type { FittedModel, ModelTerm, ModelTree } from '@scs/planner/formats';
-import { extentOf, featureTerms } from './terms.ts';
-import { noisedCount } from './estimates.ts';
-import type { FitFindings, FitOutcome } from './findings.ts';
-import { COUNTS_SHARE, noiseIn, treesCard } from './predictor/trees-card.ts';
-import { cardProblems } from './predictor/verdict.ts';
+import { extentOf, featureTerms } from '../terms.ts';
+import { noisedCount } from '../estimates.ts';
+import type { FitFindings, FitOutcome } from '../findings.ts';
+import { COUNTS_SHARE, noiseIn, treesCard } from './trees-card.ts';
+import { cardProblems } from '../predictor/verdict.ts';
 
 /**
  * Training sees a feature as a whole number from 0 to `most`. A split lies halfway between its

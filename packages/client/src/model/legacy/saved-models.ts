@@ -1,9 +1,9 @@
-/** Converts the models of `spec.train` and `fit trees` into ONNX graphs, which clip and scale. */
-import { unitsOf, type PlanFeature, type PlanModel, type Tree } from '@scs/protocol/plan';
+/** Converts saved trees, and saved `spec.train` models of kind `logistic`, into the bodies of ONNX graphs. */
+import { unitsOf, type PlanFeature, type Tree } from '@scs/protocol/plan';
 import type { FittedModel, ModelTree } from '@scs/planner/formats';
-import { ELEMENT, onnxFile, type OnnxGraph } from './onnx-file.ts';
-import { matrix, vector, withChance, type Body, type Scoring } from './onnx-parts.ts';
-import { weightsOf, type Weights } from '../spec-train/weights.ts';
+import { ELEMENT } from '../onnx-file.ts';
+import { matrix, vector, withChance, type Body, type Scoring } from '../onnx-parts.ts';
+import type { Weights } from '../../spec-train/weights.ts';
 
 type WeightsOfKind<K> = Extract<Weights, { kind: K }>;
 
@@ -60,30 +60,8 @@ const forest = ({ intercept, trees }: WeightsOfKind<'trees'>): Body => ({
   ],
 });
 
-const bodyOf = (model: PlanModel): Scoring => {
-  const weights = weightsOf(model);
-  if (weights.kind === 'items')
-    return {
-      constants: { towards: matrix(weights.towards) },
-      nodes: [['score', 'Gemm', ['bounded', 'towards'], { transB: 1 }]],
-      outputs: { score: model.features.length },
-    };
-  return withChance(weights.kind === 'trees' ? forest(weights) : logistic(model.features, weights));
-};
-
-export const onnxOf = (model: PlanModel, card: object): Uint8Array => {
-  const { constants, nodes, outputs } = bodyOf(model);
-  const graph: OnnxGraph = {
-    inputs: { features: model.features.length },
-    outputs,
-    constants: { zero: vector([0]), most: vector(model.features.map(({ most }) => most)), ...constants },
-    nodes: [['positive', 'Max', ['features', 'zero']], ['bounded', 'Min', ['positive', 'most']], ...nodes],
-  };
-  return onnxFile(model.kind, graph, {
-    features: JSON.stringify(model.features.map(({ name }) => name)),
-    card: JSON.stringify(card),
-  });
-};
+export const savedScoring = (features: readonly PlanFeature[], weights: WeightsOfKind<'logistic' | 'trees'>): Scoring =>
+  withChance(weights.kind === 'trees' ? forest(weights) : logistic(features, weights));
 
 /**
  * Flattens a nested tree into one split for each level. All nodes of a level share their split, and
