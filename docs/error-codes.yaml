@@ -2718,10 +2718,10 @@ topics:
         fix: Enlarge that PersistentVolumeClaim. A master whose volume is full stops deciding.
       ArchiveNotSent:
         cause: |-
-          A master can't move files of its archive to [the bucket](reference/operations.md#a-bucket-for-the-archive). Its
-          log has the cause, after "files of the archive stay on the volume": missing access keys, a missing permission,
-          or a store that does not answer. Nothing is lost, and the master sends the files once it can.
-        fix: Fix it before the volume is full.
+          A master can't send its backup or its archive to [the bucket](reference/operations.md#a-bucket-for-the-archive).
+          Its log has the cause: missing access keys, a missing permission, or a store that does not answer. The backup
+          also waits for blocks that the master still fetches from the others. The master sends everything once it can.
+        fix: Fix it soon, because the backup is old meanwhile, and the volume fills.
       MasterAway:
         cause: |-
           A master does not answer. The alert fires after five minutes without metrics from a master of this cluster. For

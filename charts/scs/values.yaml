@@ -154,8 +154,12 @@ masters:
     # Who may connect, as a list of CIDRs. Empty: everybody.
     # @schema {type: array, maxItems: 256, items: {type: string}}
     sourceRanges: []
+  # Refuse to install without `masters.archive.bucket`, into which each master backs up every block. With false and no bucket, the group is lost with its masters' volumes. A simulation or a devnet needs no bucket.
+  requireBackup: true
+  # Each master first applies the blocks of its backup that its volume lacks (docs/operate/backups.md).
+  restore: false
   archive:
-    # Bucket for old blocks, forgotten tasks and their results; empty keeps them on the volume. Each master's Secret scs-master-N-keys then needs access-key-id and secret-access-key, which may get, put, list and delete under master-N/ after the prefix.
+    # Bucket for the backup, and for old blocks, forgotten tasks and their results; empty keeps the latter on the volume. Each master's Secret scs-master-N-keys then needs access-key-id and secret-access-key, which may get, put, list and delete under master-N/ after the prefix.
     # @schema {pattern: "^([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])?$"}
     bucket: ""
     # What the names of its objects begin with.

@@ -130,7 +130,7 @@ export const installMasters = (
     // A replaced master gives the group a later genesis file.
     `--set-file=genesis=${group.genesisFile}`,
     '--set',
-    'masters.storage=1Gi,devnet.storage=1Gi',
+    'masters.storage=1Gi,masters.requireBackup=false,devnet.storage=1Gi',
     '--set',
     `image.master=${images.master},image.devnet=${images.devnet}`,
     ...helmArguments,

@@ -21,6 +21,9 @@
 {{- if and $ns (has $ns $.Values.submitterNamespaces) }}{{ fail (printf "submitterNamespaces lists %s, which the genesis gives to enterprise %s: masters get no right in an enterprise's namespace. Let submitters use another" $ns $a.name) }}{{ end }}
 {{- end -}}
 {{- if and (.Values.proxy).urlSecret (not .Values.proxy.url) }}{{ fail "proxy.urlSecret needs proxy.url too, without the password: the NetworkPolicies open its port" }}{{ end -}}
+{{- $bucket := (.Values.masters.archive).bucket -}}
+{{- if not (or $bucket .Values.simulation .Values.devnet.enabled (eq (toString .Values.masters.requireBackup) "false")) }}{{ fail "the masters have no backup, so the group would be lost with their volumes. Set masters.archive.bucket and masters.archive.region (docs/operate/backups.md), or opt out with masters.requireBackup=false" }}{{ end -}}
+{{- if and .Values.masters.restore (not $bucket) }}{{ fail "masters.restore needs masters.archive.bucket, which has the backup" }}{{ end -}}
 {{- include "scs.cluster" . -}}
 {{- if has .Release.Namespace .Values.submitterNamespaces }}{{ fail (printf "submitterNamespaces lists %s, where the masters' keys are. Let submitters use another" .Release.Namespace) }}{{ end -}}
 {{- end -}}

@@ -175,7 +175,7 @@ spec:
           for: 1h
           labels: { severity: warning }
           annotations:
-            summary: A master can't move files of its archive to the bucket, so they fill its volume.
+            summary: A master can't write to its bucket, so its backup is old and its archive fills its volume.
             runbook_url: "{{ $runbook }}#archivenotsent"
         - alert: MasterVolumeFilling
           expr: kubelet_volume_stats_available_bytes{namespace="{{ .Release.Namespace }}"} / kubelet_volume_stats_capacity_bytes < 0.15

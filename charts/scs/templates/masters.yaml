@@ -120,6 +120,9 @@ spec:
             - { name: SCS_ARCHIVE, value: {{ .endpoint | empty | ternary (omit . "endpoint") . | toJson | quote }} }
             {{- end }}
             {{- end }}
+            {{- if $root.Values.masters.restore }}
+            - { name: SCS_RESTORE, value: "true" }
+            {{- end }}
             - { name: SCS_METADATA, value: {{ include "scs.inherited" $root }} }
             - { name: SCS_LOG_LEVEL, value: {{ $root.Values.masters.logLevel | quote }} }
             {{- if ($root.Values.proxy).url }}{{ include "scs.proxyEnv" $root | nindent 12 }}{{ end }}

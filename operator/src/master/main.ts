@@ -30,6 +30,7 @@ import { readMetricsOf, SeatReports } from './rollout/seat-reports.ts';
 import { rollOut, watchSeats } from './rollout/rollout.ts';
 import { apiKeyOf, AptosNode } from './settlement/aptos-node.ts';
 import type { MasterOptions } from './startup/master-options.ts';
+import { restoreFromBackup } from './startup/restore.ts';
 import { describeStartupFailure } from './startup/startup-failure.ts';
 import { openStorage, type StorageOptions } from './storage.ts';
 import { orderingInCluster, orderingOnAptos } from './startup/ordering.ts';
@@ -147,6 +148,7 @@ const runMaster = async (config: MasterConfig): Promise<void> => {
   const health = await startHealth({ ...parseHostPort(config.SCS_HEALTH_LISTEN), registry, logger });
   const markStarted = health.require({ name: 'state-read', ready: () => false });
   const options = await prepareMaster(config, logger);
+  if (config.SCS_RESTORE) await restoreFromBackup({ ...options, logger });
   // The log's socket serves blocks at once, and the state only when the master has started.
   let startedLog: Master['log'] | undefined;
   const logServer = await serveLog(config.SCS_DATA, options.archive, logger, () => startedLog);

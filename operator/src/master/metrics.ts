@@ -227,7 +227,7 @@ export const forgettingMetrics = (
   gauge('scs_archive_missing_folds', 'Files of forgotten records that this master lacks.', () =>
     o.archiveBatches.missing(o.state()),
   );
-  gauge('scs_archive_unsent_files', 'Files of the archive that wait on the volume for the bucket.', () =>
+  gauge('scs_archive_unsent_files', 'Files of the archive and the backup that wait for the bucket.', () =>
     o.buckets.reduce((sum, bucket) => sum + bucket.unsent(), 0),
   );
 };

@@ -5,6 +5,7 @@ import { ArchiveBatches } from './forgetting/archive-batches.ts';
 import { Archive } from './log/archive/archive.ts';
 import { folderStore, type ArchiveStore } from './log/archive/archive-store.ts';
 import { BucketStore, type Bucket } from './log/archive/bucket-store.ts';
+import { LogBackup } from './log/archive/log-backup.ts';
 import type { Disk } from './log/storage/disk.ts';
 import { openMasterFile } from './log/storage/sqlite-disk.ts';
 
@@ -25,8 +26,10 @@ export interface MasterStorage {
   readonly archiveBatches: ArchiveBatches;
   /** The sealed results of forgotten tasks whose Tasks are kept. */
   readonly results: ArchiveStore;
-  /** The stores whose files are to be sent to a bucket. */
-  readonly buckets: readonly BucketStore[];
+  /** Undefined without a bucket. */
+  readonly backup?: LogBackup | undefined;
+  /** The parts that send files to a bucket. */
+  readonly buckets: readonly Pick<BucketStore, 'send' | 'run' | 'unsent'>[];
 }
 
 /** Throws DiskError. */
@@ -39,11 +42,17 @@ export const openStorage = ({ folder, genesis, committee, master, bucketAt }: St
   const blocks = storeOf('archive');
   const batches = storeOf('folds');
   const results = storeOf('results');
+  const archive = new Archive({ file, disk, store: blocks, genesis, committee });
+  const backup = bucketAt && new LogBackup({ archive, bucketAt, genesis, committee });
   return {
     disk,
-    archive: new Archive({ file, disk, store: blocks, genesis, committee }),
+    archive,
+    backup,
     archiveBatches: new ArchiveBatches({ file, store: batches, genesis, committee }),
     results,
-    buckets: [blocks, batches, results].filter((store) => store instanceof BucketStore),
+    buckets: [
+      ...[blocks, batches, results].filter((store) => store instanceof BucketStore),
+      ...(backup ? [backup] : []),
+    ],
   };
 };

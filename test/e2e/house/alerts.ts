@@ -20,8 +20,9 @@ export const assertAlerts = async (
   count: number,
 ): Promise<void> => {
   const { chart, values, container } = PARTIES[namespace];
+  const noBackup = chart === 'scs' ? ',masters.requireBackup=false' : '';
   const rendered = await shell(`helm template x ${repository}/charts/${chart} -n ${namespace} -f ${values} \\
-    --kube-version 1.34.0 --set alerts.enabled=true,networkPolicy.enabled=false -s templates/alerts.yaml`);
+    --kube-version 1.34.0 --set alerts.enabled=true,networkPolicy.enabled=false${noBackup} -s templates/alerts.yaml`);
   const rules = parseAllDocuments(rendered).find((one) => one.get('kind') === 'PrometheusRule');
   const metrics = await shell(`
     pod=$(kubectl -n ${namespace} get pods -l app.kubernetes.io/name=scs-${container} -o jsonpath={.items[0].metadata.name})

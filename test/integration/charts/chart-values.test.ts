@@ -551,3 +551,15 @@ test("an agent that renews collateral trusts the company's authority, for a mirr
   for (const part of ['"value":"/etc/scs/ca/ca.crt"', '"mountPath":"/etc/scs/ca"', '"configMap":{"name":"company"}'])
     expect(JSON.stringify(agent)).toContain(part);
 });
+
+test('X1: the masters need a bucket for their backup, unless their operator opts out', async () => {
+  const pilot = (...more: string[]) => ({
+    genesis: aChainlessGenesis(),
+    set: ['submitterNamespaces={retail}', 'masters.requireBackup=true', ...more],
+  });
+  expect(await helm.refusal('scs', pilot())).toContain('masters.requireBackup=false');
+  await helm.template('scs', pilot('masters.requireBackup=false'));
+  expect(await helm.refusal('scs', pilot('masters.requireBackup=false', 'masters.restore=true'))).toContain('needs');
+  const restoring = await helm.template('scs', pilot('masters.archive.bucket=log', 'masters.restore=true'));
+  expect(JSON.stringify(restoring)).toContain('SCS_RESTORE');
+});

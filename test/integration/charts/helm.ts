@@ -78,8 +78,12 @@ export const openHelm = async (): Promise<Helm> => {
   const helm = async (args: readonly string[], more: NodeJS.ProcessEnv = {}): Promise<string> =>
     (await promisify(execFile)(command, [...args], { env: { ...env, ...more }, maxBuffer: 32 * 1024 * 1024 })).stdout;
   let files = 0;
-  const valuesOf = ({ genesis = aGenesis(), set = ['simulation=true'], values }: ChartOptions): string[] => {
-    const flags = set.flatMap((value) => ['--set', value]);
+  const valuesOf = (chart: Chart, { genesis = aGenesis(), set = ['simulation=true'], values }: ChartOptions) => {
+    // The tests' masters have no bucket.
+    const flags = [...(chart === 'scs' ? ['masters.requireBackup=false'] : []), ...set].flatMap((value) => [
+      '--set',
+      value,
+    ]);
     if (values) flags.push('--values', resolve(import.meta.dirname, '../../..', values));
     if (genesis === null) return flags;
     const file = join(folder, `genesis-${(files += 1)}.bin`);
@@ -100,7 +104,7 @@ export const openHelm = async (): Promise<Helm> => {
       '-n',
       options.namespace ?? 'scs',
     ];
-    return objectsOf(await helm([...args, ...valuesOf(options)]), options.namespace ?? 'scs');
+    return objectsOf(await helm([...args, ...valuesOf(chart, options)]), options.namespace ?? 'scs');
   };
   return {
     template,
@@ -112,10 +116,10 @@ export const openHelm = async (): Promise<Helm> => {
         (thrown: Error & { stderr?: string }) => thrown.stderr ?? thrown.message,
       ),
     lint: (chart, options = {}) =>
-      helm(['lint', '--strict', chartFolder(chart), '--kube-version', KUBE_VERSION, ...valuesOf(options)]),
+      helm(['lint', '--strict', chartFolder(chart), '--kube-version', KUBE_VERSION, ...valuesOf(chart, options)]),
     install: (release, chart, kubeconfig, options = {}) => {
       const namespace = options.namespace ?? 'scs';
-      const args = ['upgrade', '--install', release, chartFolder(chart), '-n', namespace, ...valuesOf(options)];
+      const args = ['upgrade', '--install', release, chartFolder(chart), '-n', namespace, ...valuesOf(chart, options)];
       return helm([...args, ...(options.flags ?? [])], { KUBECONFIG: kubeconfig });
     },
     installed: async (release, namespace, kubeconfig) =>

@@ -40,7 +40,7 @@ const found = async (operator: Party): Promise<string> => {
   const printed = await operator.run(`
 kubectl symphony group new -f '${GROUP_FILE}' --registry $REGISTRY
 kubectl apply --server-side -f study/secrets.yaml
-helm install scs scs-${version}.tgz -n scs -f study/values.yaml
+helm install scs scs-${version}.tgz -n scs -f study/values.yaml --set masters.requireBackup=false
 kubectl -n scs wait statefulset --all --for='jsonpath={.status.readyReplicas}=1' --timeout=10m
 kubectl symphony group invite institute --submitter
 kubectl symphony group invite alder`);

@@ -81,6 +81,7 @@ export const onTwoClusters = (
 
 const followGuide = async (parties: Parties, internet: Internet): Promise<void> => {
   await putBehindProxies(parties, internet);
+  await parties.operator.run(`echo "{ publicDomain: $DOMAIN, masters: { requireBackup: false } }" > site.yaml`);
   await followPage(parties, { until: 'Invite the members' });
   await startHaproxy(parties.operator);
   await followPage(parties, { from: 'Invite the members' });

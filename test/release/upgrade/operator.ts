@@ -43,7 +43,7 @@ const helmUpgrade = (chart: string, namespace: string, flags: string): Promise<s
   operate(`helm upgrade ${chart} '${repository}/charts/${chart}' -n ${namespace} --reset-then-reuse-values ${flags}`);
 
 export const upgradeMastersChart = (flags: string): Promise<string> =>
-  helmUpgrade('scs', 'scs', `${newImages('master', 'devnet')} ${flags}`);
+  helmUpgrade('scs', 'scs', `${newImages('master', 'devnet')} --set masters.requireBackup=false ${flags}`);
 
 export const upgradeMasters = async (flags = ''): Promise<void> => {
   await upgradeMastersChart(`--wait --timeout 15m ${flags}`);

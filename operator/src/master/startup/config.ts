@@ -45,6 +45,8 @@ const Environment = z.object({
     })
     .pipe(S3Location)
     .optional(),
+  /** Whether the master first applies the blocks of its backup in that bucket. */
+  SCS_RESTORE: z.stringbool().default(false),
   SCS_PEERS_LISTEN: listen.default('0.0.0.0:7443'),
   SCS_LISTEN: listen.default('0.0.0.0:7444'),
   SCS_HEALTH_LISTEN: listen.default(HEALTH_LISTEN),

@@ -46,7 +46,7 @@ const header = z.strictObject({
 const NAME = /^\d{16}-[0-9a-f]{64}\.blocks\.gz$/;
 export const isArchiveName = (name: string): boolean => NAME.test(name);
 export const firstHeightOf = (name: string): bigint => BigInt(name.slice(0, 16));
-const nameOf = (first: bigint, content: Uint8Array): string =>
+export const nameOf = (first: bigint, content: Uint8Array): string =>
   `${String(first).padStart(16, '0')}-${createHash('sha256').update(content).digest('hex')}.blocks.gz`;
 
 /** Concatenates the parts, each behind its length as a big-endian 32-bit number. */

@@ -11,8 +11,8 @@ import type { ArchiveStore } from './archive-store.ts';
 export type Bucket = Pick<S3Bucket, 'get' | 'put' | 'list' | 'remove'>;
 
 /** No file of the archive is larger. */
-const MAX_FILE_BYTES = 32 * 1024 * 1024;
-const PAUSE_MS = { sent: 5_000, failed: 30_000 } as const;
+export const MAX_FILE_BYTES = 32 * 1024 * 1024;
+export const PAUSE_MS = { sent: 5_000, failed: 30_000 } as const;
 
 export class BucketStore implements ArchiveStore {
   readonly #folder: ArchiveStore;
