@@ -868,6 +868,12 @@ spec:
                       message: set at most one of volumeClaim, s3 and azure
                     - rule: "!has(self.restore) || !has(self.enabled) || self.enabled"
                       message: restore needs enabled backups
+                predecessor:
+                  description: Deleted Vault of this namespace whose consents, erasures and spent budgets a new Vault takes over; `none`
+                    if its people are others.
+                  type: string
+                  maxLength: 40
+                  pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                 segments:
                   description: Copies of the snapshots' sealed segments, which slices then read in place of the Vault's volume.
                   type: object

@@ -1354,7 +1354,8 @@ topics:
         cause: |-
           `spec.journal.lost` has revoked every consent and spent every budget of this Vault, for good. It still serves
           its subjects.
-        fix: For tasks, make a new Vault under another name.
+        fix: |-
+          For tasks, make a new Vault under another name, with `predecessor: none`.
       Bucket:
         cause: |-
           All is well: each entry of the journal is in the bucket of `spec.journal` before it takes effect (B8).
@@ -1514,15 +1515,27 @@ topics:
           another. Another group's masters don't know what its subjects have lost, so every budget would begin again.
         fix: |-
           Install the enterprise's chart with the genesis of the Vault's own group. A genesis with other masters of the
-          same group has the same digest. To take part in another group, make a Vault under another name and import the
-          records there.
+          same group has the same digest. To take part in another group, make
+          [a successor](operate/vault-operations.md#renaming-a-vault-and-successors).
+      PredecessorUndecided:
+        cause: |-
+          A deleted Vault that may have had one of this Vault's tables has left its claims. A new Vault with the same people
+          would forget their revocations, erasures and spent budgets, so it does not start.
+        fix: Set [`spec.predecessor`](operate/vault-operations.md#renaming-a-vault-and-successors) to that Vault, or to `none`.
+      PredecessorRuns:
+        cause: The Vault that `spec.predecessor` names, or its pod, still exists.
+        fix: Delete that Vault, and keep its claims and its Secret. The successor then starts by itself.
+      PredecessorUnusable:
+        cause: The Vault can't take over the journal of `spec.predecessor`.
+        fix: Follow the message ([Successors](operate/vault-operations.md#renaming-a-vault-and-successors)).
       JournalBehind:
         cause: |-
           The Vault's volume is an older copy, or another copy of this Vault runs: the masters have heard of entries
           that this journal lacks. The Vault has forgotten charges, revocations and erasures, so it serves no task.
         fix: |-
           Put its latest volume back, or restore it with the copy of its journal (`spec.journal`). Where there is
-          neither, make a new Vault under another name.
+          neither, make [a successor](operate/vault-operations.md#renaming-a-vault-and-successors), and enter the
+          later revocations and erasures again.
       JournalUnavailable:
         cause: |-
           A serving Vault can't reach the copy of its journal (`spec.journal`). Meanwhile nothing takes effect: no

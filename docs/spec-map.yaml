@@ -722,13 +722,15 @@ B8:
     nothing until it has caught up with that copy. The Vault's keys lie wrapped beside the copy, so
     it can be restored without a backup. It answers no task on a table whose imports it has lost,
     until they return or its owner waives them. It reports its journal's blinded head with each
-    statement and at fixed times, and serves no task if its journal lacks the last reported head.
+    statement and at fixed times, and serves no task if its journal lacks the last reported head. A
+    successor takes over a deleted Vault's journal.
   code:
     - vault/src/store/imports/lost-imports.ts#missingImports
     - vault/src/keys/spare-keys.ts#keepSpareKeys
     - protocol/src/rules/execution/journal.ts#journalFault
     - protocol/src/rules/execution/journal.ts#applyJournalReport
     - vault/src/masters/journal-reports.ts#reportJournal
+    - vault/src/store/succession.ts#applySuccession
     - vault/src/store/journaling/table.ts#appendJournal
     - vault/src/store/journaling/sync.ts#catchUpWithCopy
     - vault/src/store/journaling/replay.ts#replay

@@ -34,6 +34,9 @@ const Environment = z.object({
   SCS_JOURNAL: path.optional(),
   /** The copy's previous folder. Its entries move to the location that the manifest names. */
   SCS_FORMER_JOURNAL: path.optional(),
+  /** The folders of the predecessor's journal and Secret. */
+  SCS_PREDECESSOR_JOURNAL: path.optional(),
+  SCS_PREDECESSOR_KEY: path.default('/etc/scs/predecessor-key'),
   /** The folder of the backups, on a separate volume. */
   SCS_BACKUP: path.optional(),
   /** The folder with the credentials for buckets and the KMS. */

@@ -16,6 +16,7 @@ import { KeyManager, newDataKey } from './keys/key-file.ts';
 import { keepSpareKeys, openSpareKeys } from './keys/spare-keys.ts';
 import { FIRST_FILE, nextFile } from './store/database/files.ts';
 import { backupStorageOf, formerJournalCopyOf, journalCopyOf, keyRingOf, NO_JOURNAL_KEY } from './external-storage.ts';
+import { predecessorIn } from './predecessor.ts';
 import { RANGE_LIMITS } from './store/snapshots/segment-writer.ts';
 import type { StoreOptions } from './store/store-options.ts';
 import { VaultStore } from './store/vault-store.ts';
@@ -133,6 +134,7 @@ const openStore = async (
     subjects: manifest.subjects,
     ...(journalCopy && { journalCopy }),
     formerJournalCopy: formerJournalCopyOf(config),
+    predecessor: predecessorIn(config),
     journalLost: manifest.journal?.lost ?? false,
     journalRebuildAt: manifest.journal?.rebuildAt,
     memoryLimitBytes: config.memoryLimitBytes,

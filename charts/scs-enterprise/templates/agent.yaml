@@ -70,7 +70,7 @@ rules:
   # For the journal's copy and the backups of a Vault. It enlarges claims, and can't delete one.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
-    verbs: [get, create, patch]
+    verbs: [get, list, create, patch]
   # A restore onto a new volume needs a new StatefulSet. The old one's claim stays.
   - apiGroups: [apps]
     resources: [statefulsets]

@@ -86,6 +86,7 @@ export {
   ALLOW_DELETION,
   RESTORE_REQUEST,
   PayoutsReport,
+  predecessorOf,
   RestoreOutcome,
   VaultSpec,
   VaultStatus,

@@ -40,4 +40,7 @@ export const closeVaults = async (vault: string, namespaces: readonly string[]):
       await kubectl('delete', ...target, '--timeout=300s');
     }),
   );
+  // The agent would take another scenario's Vault with the same table for this one's successor.
+  const claims = ['pvc', '-l', `app.kubernetes.io/instance=${vault}`];
+  for (const namespace of namespaces) await kubectl('label', ...claims, '-n', namespace, 'app.kubernetes.io/name-');
 };

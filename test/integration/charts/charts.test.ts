@@ -332,6 +332,7 @@ describe('N10: rights', () => {
     ['patch', `slices.${scp}/status`],
     ['update', `vaults.${scp}/finalizers`],
     ['get', 'persistentvolumeclaims'],
+    ['list', 'persistentvolumeclaims'],
     ['create', 'persistentvolumeclaims'],
     ['patch', 'persistentvolumeclaims'],
     ['create', 'pods'],

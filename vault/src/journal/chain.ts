@@ -22,6 +22,7 @@ export interface JournalEntry extends JournalHead {
 }
 export type JournalKind =
   | 'lost'
+  | 'succession'
   | 'records'
   | 'undo'
   | 'waive'

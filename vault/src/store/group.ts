@@ -23,6 +23,6 @@ export const joinGroup = async (database: Database, digest: string): Promise<voi
     throw new OtherGroup(
       'OtherGroup',
       `this Vault belongs to the group with genesis digest ${storedDigest}, and the genesis file that it was given has ${digest}. ` +
-        "Give it its own group's file back; for another group make a Vault under another name and import the records there",
+        "Give it its own group's file back; for another group make a Vault under another name, with this one as its spec.predecessor",
     );
 };

@@ -44,6 +44,10 @@ const generateKeys = async (): Promise<StoredKeys> => {
     journalKey: random(),
   };
 };
+/** Returns new keys as rows of the table `meta`. */
+export const newKeyRows = async (): Promise<Record<string, string>> =>
+  Object.fromEntries(Object.entries(await generateKeys()).map(([name, value]) => [`key/${name}`, value]));
+
 /** Derives the journal key of a database that predates key rotation and so does not store one. */
 const journalKeyOf = (dataKey: string, subjectKey: string): string =>
   hex(new Uint8Array(hkdfSync('sha256', fromHex(dataKey), fromHex(subjectKey), 'SCS::journal-copy', 32)));

@@ -10,6 +10,7 @@ import { removeIncoming } from './database/files.ts';
 import { addDomain, loadSavedCatalogue, migrate } from './database/schema.ts';
 import { joinGroup } from './group.ts';
 import { adoptIdentity } from './identity.ts';
+import { beginSuccession, endSuccession, isSuccessionOpen, PredecessorError } from './inheritance.ts';
 import type { ReplayedRecords } from './journaling/entry-kinds.ts';
 import { assertNoCopyNeeded, moveCopy, syncAtStartup } from './journaling/sync.ts';
 import { loadOrCreateVaultKeys, type VaultKeys } from './keys.ts';
@@ -25,9 +26,10 @@ export const prepareDatabase = async (
   database: Database,
   options: StoreOptions,
 ): Promise<{ readonly catalogue: Catalogue; readonly keys: VaultKeys }> => {
-  const { identity, genesisDigest, now = Date.now } = options;
+  const { identity, predecessor, genesisDigest, now = Date.now } = options;
   await migrate(database, now());
   if (identity) await database.write((sql) => adoptIdentity(sql, identity));
+  else if (predecessor) await beginSuccession(database, predecessor);
   if (genesisDigest !== undefined) await joinGroup(database, genesisDigest);
   const catalogue = (await database.read(loadSavedCatalogue)) ?? options.catalogue;
   const keys = await loadOrCreateVaultKeys(database, options.key);
@@ -78,11 +80,26 @@ const catchUp = async (startup: Startup, copy: JournalCopy): Promise<void> => {
   }
 };
 
+/** Takes over the predecessor's entries. They keep their numbers, and are sealed with this Vault's key. */
+const inherit = async (startup: Startup, copy: JournalCopy): Promise<void> => {
+  const { store, options } = startup;
+  const { predecessor, genesisDigest } = options;
+  if (!predecessor)
+    throw new PredecessorError('PredecessorUnusable', 'its succession is unfinished: put spec.predecessor back');
+  const { identity, copy: inherited } = await predecessor.open();
+  await moveCopy(inherited, copy);
+  await catchUp(startup, copy);
+  // After a crash, the copy may have the closing entry already.
+  if (await store.database.read(isSuccessionOpen))
+    await store.write('succession', (sql) => endSuccession(sql, { vault: predecessor.vault, identity }, genesisDigest));
+};
+
 const syncWithJournalCopy = async (startup: Startup): Promise<void> => {
   const { store, options, copy } = startup;
   if (!copy) return store.database.read(assertNoCopyNeeded);
   const former = options.formerJournalCopy?.(store.keys);
   if (former) await moveCopy(former, copy);
+  if (await store.database.read(isSuccessionOpen)) await inherit(startup, copy);
   await catchUp(startup, copy);
   // A leftover copy could later confirm an old volume as the latest.
   await former?.clear();

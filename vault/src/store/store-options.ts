@@ -7,6 +7,7 @@ import type { JournalCopy } from '../journal/copy.ts';
 import type { FolderCopy } from '../journal/folder-copy.ts';
 import type { DatabaseOptions } from './database/database.ts';
 import type { VaultIdentity } from './identity.ts';
+import type { Predecessor } from './inheritance.ts';
 import type { VaultKeys } from './keys.ts';
 import type { RangeLimits, SnapshotFolders } from './snapshots/segment-writer.ts';
 import type { DiskSpace } from './database/disk-space.ts';
@@ -41,6 +42,8 @@ export interface StoreOptions extends Pick<
   readonly journalCopy?: (keys: VaultKeys) => JournalCopy;
   /** Makes a new database that of a Vault which has lost its own (B8). */
   readonly identity?: VaultIdentity | undefined;
+  /** The deleted Vault whose journal a new database takes over (B8). */
+  readonly predecessor?: Predecessor | undefined;
   /** The operator declares the copy lost (B8). */
   readonly journalLost?: boolean;
   /**

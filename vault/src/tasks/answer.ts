@@ -73,7 +73,9 @@ export const decideAnswer = async (
 
   const every = replenishEveryOf(record, context);
   const isRecent = (record.history[0]?.time ?? 0) > performance.timeOrigin;
-  if (record.replenished) await store.replenish(plan.usage, record.replenished, every, { isRecent });
+  // A successor from another group must also learn of a count of 0.
+  if (record.replenished || context.manifest.predecessor !== undefined)
+    await store.replenish(plan.usage, record.replenished ?? 0, every, { isRecent });
   const policy = taskPolicy(record, context)!;
   const request = await reserveRequestOf(record, policy, kept, context);
   if ('code' in request) return refusedAnswer(request);

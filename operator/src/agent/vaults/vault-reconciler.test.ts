@@ -212,6 +212,53 @@ test('B8: a restored Vault that is created again finds its volume', async () => 
   expect(dataVolumeIn(cluster)).toBe('data2');
 });
 
+const renamed = (more: object = {}): Vault => ({
+  ...withSpec(more),
+  metadata: { ...vault.metadata, name: 'buyers', uid: 'b-uid' },
+});
+const deletedShoppers = () => {
+  const labels = { 'app.kubernetes.io/name': 'scs-vault', 'app.kubernetes.io/instance': 'shoppers' };
+  return new MemoryCluster([anObject('PersistentVolumeClaim', 'journal-vault-shoppers-0', {}, { labels })]);
+};
+const startOf = async (cluster: MemoryCluster, written: Vault, more: Partial<VaultContext> = {}) => {
+  await reconcile(cluster, more, written);
+  const set = cluster.find<StatefulSet>('StatefulSet', 'vault-buyers');
+  if (!set)
+    return cluster.find<Vault>('Vault', 'buyers')!.status!.conditions!.find(({ type }) => type === 'Ready')!.reason;
+  return (
+    JSON.stringify(set)
+      .match(/journal-vault-shoppers-0|vault-shoppers-data-key/g)
+      ?.join() ?? 'alone'
+  );
+};
+
+test.each([
+  [{}, 'PredecessorUndecided'],
+  [{ predecessor: 'none' }, 'alone'],
+  [{ predecessor: 'shoppers' }, 'journal-vault-shoppers-0,vault-shoppers-data-key'],
+])('B8: how a new Vault with %j starts beside the claim of a deleted one', async (more, start) =>
+  expect(await startOf(deletedShoppers(), renamed(more))).toBe(start),
+);
+
+test('B8: a successor waits for the end of its predecessor and of its pod', async () => {
+  for (const remaining of [vault, aPod()]) {
+    const cluster = deletedShoppers();
+    cluster.put(remaining);
+    expect(await startOf(cluster, renamed({ predecessor: 'shoppers' }))).toBe('PredecessorRuns');
+  }
+});
+
+test('B8: a new Vault needs no predecessor for a table that the deleted one never had', async () => {
+  const honest = new WorldMasters(World.ready());
+  const masters: VaultContext['masters'] = {
+    getLeaf: async (key) => (key.startsWith('vault/') ? honest.leaf(key) : undefined),
+    submit: (command) => honest.submit(command),
+  };
+  const domains = [{ name: 'grid.reading', usages: ['analytics'], classes: ['query'] }];
+  expect(await startOf(deletedShoppers(), renamed({ domains }), { masters })).toBe('alone');
+  expect(await startOf(deletedShoppers(), renamed(), { masters })).toBe('PredecessorUndecided');
+});
+
 test('what the API server refuses is said with its words', async () => {
   const cluster = new MemoryCluster();
   const error = new ApiError('Invalid', 422, 'StatefulSet "vault-shoppers" is invalid: spec');

@@ -25,6 +25,7 @@ import type { Diagnosis } from '../pod-diagnosis.ts';
 import type { StartChecks } from '../slices/start-checks.ts';
 import { ensureObjects, type ObjectsContext } from './objects/ensure-objects.ts';
 import { withAllowedRights } from './objects/rights-objects.ts';
+import { predecessorProblem } from './predecessor.ts';
 import { unknownRuleName } from './rule-names.ts';
 import { growClaims } from './objects/vault-claims.ts';
 import { vaultAddress, vaultObjectName } from './objects/vault-objects.ts';
@@ -119,6 +120,7 @@ const applyAndObserve = async (
     refusalAhead = await predictRegistrationFailure(context, vault, signal);
     if (!pod) refusalAhead ??= ruleProblem;
   }
+  if (isOurs && !pod) refusalAhead ??= await predecessorProblem(context, vault, signal);
   // Do not start a Vault that cannot be registered.
   if (isOurs && !pod && !refusalAhead) unapplied = await ensureObjects(context, vault, pod, signal);
 

@@ -24,8 +24,16 @@ export interface TaskAge {
   readonly isRecent?: boolean;
 }
 
-export const hasSeenReplenishment = (sql: Sql, usage: Usage, count: number): Promise<boolean> =>
-  sql.hasRows('replenishments WHERE usage = $usage AND coalesce(seen, count - 1) >= $count::BIGINT', { usage, count });
+/** As `seen`, this says that the budget was spent in another group, and this group's count is not known yet. */
+export const AWAITS_COUNT = -1n;
+
+export const hasSeenReplenishment = async (sql: Sql, usage: Usage, count: number): Promise<boolean> =>
+  count === 0
+    ? !(await sql.hasRows(`replenishments WHERE usage = $usage AND seen = ${AWAITS_COUNT}`, { usage }))
+    : sql.hasRows('replenishments WHERE usage = $usage AND coalesce(seen, count - 1) >= $count::BIGINT', {
+        usage,
+        count,
+      });
 
 /**
  * Open reservations remain charged. Earlier commits leave the odometer, but their subjects can
@@ -51,7 +59,7 @@ export const replenish = async (
   every = 1,
   { isRecent = false }: TaskAge = {},
 ): Promise<void> => {
-  if (certified === 0 || (await hasSeenReplenishment(sql, usage, certified))) return;
+  if (await hasSeenReplenishment(sql, usage, certified)) return;
   const [last] = await sql.rows('FROM replenishments WHERE usage = $usage', { usage });
   const seen = last?.['seen'];
   const followed = typeof seen === 'bigint' ? ownReplenishments(Number(seen), every) : Number(last?.['count'] ?? 0);
@@ -62,7 +70,7 @@ export const replenish = async (
     usage,
     count: BigInt(count),
     seen: BigInt(certified),
-    ...(count <= followed && { isSkipped: true }),
+    ...((count <= followed || seen === AWAITS_COUNT) && { isSkipped: true }),
   };
   await applyReplenishment(sql, entry);
   await appendJournal(sql, 'replenish', entry);

@@ -40,6 +40,7 @@ import { recordBinding } from '../tasks/join-bindings.ts';
 import { recordStudyTask } from '../budget/study-totals.ts';
 import { recordKeyChanges } from '../accepted-keys.ts';
 import { recordRequest } from '../statement-requests.ts';
+import { applySuccession } from '../succession.ts';
 import { recordIncidents } from '../suspensions.ts';
 import { replayUse } from '../uses/use-table.ts';
 import { listAllKeptParts } from '../tasks/kept-parts.ts';
@@ -188,6 +189,7 @@ const IMPERSONAL = { erasure: 'impersonal', export: 'impersonal' } as const;
 type Kind = JournalKind | Entry['kind'];
 export const ENTRY_KINDS: { readonly [K in Kind]: EntryDeclaration<EntryOf<K>> } = {
   lost: { ...IMPERSONAL, restore: markJournalLost },
+  succession: { ...IMPERSONAL, restore: (sql, entry, { sequence }) => applySuccession(sql, entry, sequence) },
   records: {
     erasure: { keeps: 'name hashes' },
     export: HASHES,

@@ -24,6 +24,7 @@ import { AliasEntry } from '../subjects/aliases.ts';
 import { AwaitedErasure } from '../subjects/awaited-erasures.ts';
 import { BasesEntry, CoveredEntry } from '../subjects/bases.ts';
 import { DueReadsEntry } from '../subjects/due-reads.ts';
+import { Succession } from '../succession.ts';
 import { JoinBinding } from '../tasks/join-bindings.ts';
 import { TaskEvent } from '../tasks/task-events.ts';
 import { UseEntry } from '../uses/use-table.ts';
@@ -38,6 +39,7 @@ const accounts = z.object({ first: unsigned, hashes: z.string() });
 const opening = z.object({ snapshot: z.string(), consentNonce: z.string(), receipt: z.string() }).optional();
 const CurrentEntry = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('lost') }),
+  Succession.extend({ kind: z.literal('succession') }),
   z.object({
     kind: z.literal('records'),
     accounts,

@@ -6,6 +6,7 @@ import type { ListedUse } from '@scs/protocol/rules';
 import { EMPTY_JOURNAL_HEAD, nextHead, type JournalEntry } from '../../journal/chain.ts';
 import type { Sql } from '../database/database.ts';
 import { firstBrokenSequence, journalWhere } from '../journaling/table.ts';
+import { lastInheritedSql } from '../succession.ts';
 import type { StoredUse } from './use-queries.ts';
 import { unpackUse, UseEntry } from './use-table.ts';
 
@@ -65,7 +66,7 @@ export const wholeLogProblem = async (sql: Sql): Promise<string | undefined> => 
   const broken = await firstBrokenSequence(sql);
   if (broken !== undefined) return `the journal's chain is broken at entry ${broken}`;
   const [missing] = await sql.rows(
-    `SELECT task FROM (SELECT ${TASK_OF_ENTRY} AS task FROM journal WHERE kind = 'use')
+    `SELECT task FROM (SELECT ${TASK_OF_ENTRY} AS task FROM journal WHERE kind = 'use' AND sequence > ${lastInheritedSql('entries')})
        ANTI JOIN uses USING (task) LIMIT 1`,
   );
   if (missing) return `the log lacks task ${String(missing['task'])}, which the journal has`;

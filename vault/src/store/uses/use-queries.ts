@@ -7,6 +7,7 @@ import { VaultUse, type UseFilter, type UseQuery, type VaultSummary } from '@scs
 import { chargeOf, reservationOf, type Reservation } from '../budget/reservations.ts';
 import type { Row, Sql, Values } from '../database/database.ts';
 import { domainsOfReadSet } from '../snapshots/read-set.ts';
+import { lastInheritedSql } from '../succession.ts';
 import { eventOf, type TaskEvent } from '../tasks/task-events.ts';
 
 /**
@@ -20,7 +21,7 @@ const ALL_USES = `(
     FROM uses
   UNION ALL SELECT r.task, coalesce(q.time, 0), r.submitter, '', regexp_replace(r.domain, ':[^+]*', '', 'g'), '',
       0, false, CASE r.state WHEN 'reserved' THEN 'running' ELSE 'unknown' END
-    FROM (FROM reservations ANTI JOIN uses USING (task)) r LEFT JOIN quota_uses q USING (task))`;
+    FROM (FROM reservations ANTI JOIN uses USING (task) WHERE id > ${lastInheritedSql('reservations')}) r LEFT JOIN quota_uses q USING (task))`;
 
 export type UseKey = Pick<VaultUse, 'time' | 'uid'>;
 const keyOf = (row: Row): UseKey => ({ time: Number(row['time']), uid: String(row['task']) });

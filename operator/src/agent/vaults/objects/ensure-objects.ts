@@ -28,7 +28,7 @@ import {
 } from './vault-objects.ts';
 
 export interface ObjectsContext {
-  readonly cluster: Pick<Cluster, 'get' | 'apply' | 'applyStatus' | 'create' | 'replace' | 'delete'>;
+  readonly cluster: Pick<Cluster, 'get' | 'list' | 'apply' | 'applyStatus' | 'create' | 'replace' | 'delete'>;
   readonly config: AgentConfig;
   /** Without it, the status says nothing of refused or changed pods. */
   readonly guard?: AdmissionGuard;

@@ -1,11 +1,13 @@
 /** Mounts a Vault's optional claims and Secrets. A variable tells the process each one's path. */
-import { backupsOf, bucketPlaceOf, type VaultSpec } from '@scs/protocol/resources';
+import { backupsOf, bucketPlaceOf, predecessorOf, type VaultSpec } from '@scs/protocol/resources';
 import type { Container, Volume } from '../../pod-parts.ts';
 
 /** The names of the claims that the agent has made for a Vault. */
 export interface OwnClaims {
   readonly journal?: string | undefined;
   readonly backup?: string | undefined;
+  /** The journal's claim of `spec.predecessor`. */
+  readonly predecessor?: string | undefined;
 }
 
 type VolumeSource = Omit<Volume, 'name'>;
@@ -37,6 +39,7 @@ const possibleVolumes = (spec: VaultSpec, own: OwnClaims): ExtraVolume[] => {
   // If the journal has moved elsewhere, the Vault takes the entries over from the agent's claim.
   const formerClaim = own.journal === journalClaim ? undefined : own.journal;
   const backupClaim = backupsOf(spec)?.volumeClaim ?? own.backup;
+  const predecessor = predecessorOf(spec);
   return [
     // This path is outside the data mount, so that a backup of the data never includes it (B8).
     { name: 'journal', variable: 'SCS_JOURNAL', path: '/var/lib/scs-journal', source: fromClaim(journalClaim) },
@@ -45,6 +48,19 @@ const possibleVolumes = (spec: VaultSpec, own: OwnClaims): ExtraVolume[] => {
       variable: 'SCS_FORMER_JOURNAL',
       path: '/var/lib/scs-former-journal',
       source: fromClaim(formerClaim),
+    },
+    {
+      name: 'predecessor-journal',
+      variable: 'SCS_PREDECESSOR_JOURNAL',
+      path: '/var/lib/scs-predecessor-journal',
+      source: fromClaim(own.predecessor),
+    },
+    {
+      name: 'predecessor-key',
+      variable: 'SCS_PREDECESSOR_KEY',
+      path: '/etc/scs/predecessor-key',
+      source: fromSecret(predecessor && `vault-${predecessor}-data-key`, { optional: true }),
+      mountOptions: READ_ONLY,
     },
     { name: 'backup', variable: 'SCS_BACKUP', path: '/var/lib/scs-backup', source: fromClaim(backupClaim) },
     {

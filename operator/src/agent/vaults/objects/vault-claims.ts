@@ -5,7 +5,7 @@
  *
  * The journal records a Vault's budgets, consents and erasures. Its claim holds a second copy.
  */
-import { backupsOf, DATA_VOLUME, DATA_VOLUMES, VaultSpec, type Vault } from '@scs/protocol/resources';
+import { backupsOf, DATA_VOLUME, DATA_VOLUMES, predecessorOf, VaultSpec, type Vault } from '@scs/protocol/resources';
 import type { Cluster } from '../../../kube/client.ts';
 import { ignoring, isApiError, REFUSALS } from '../../../kube/errors.ts';
 import { commonMetadata, type Inherited } from '../../../kube/inherited.ts';
@@ -116,6 +116,15 @@ const leftoverJournalClaim = async (
   return found && !found.metadata.deletionTimestamp ? claimName(vault, 'journal') : undefined;
 };
 
+const predecessorClaim = async (
+  cluster: Pick<Cluster, 'get'>,
+  vault: Vault,
+  signal: AbortSignal,
+): Promise<string | undefined> => {
+  const name = predecessorOf(vault.spec);
+  return name && leftoverJournalClaim(cluster, { ...vault, metadata: { ...vault.metadata, name } }, signal);
+};
+
 /** Creates the missing claims, and never deletes one. Throws ApiError. */
 export const ensureClaims = async (
   cluster: Pick<Cluster, 'get' | 'create'>,
@@ -126,6 +135,7 @@ export const ensureClaims = async (
     ? await leftoverJournalClaim(cluster, vault, signal)
     : await ensureClaim(cluster, vault, 'journal', signal),
   backup: needsBackupClaim(vault.spec) ? await ensureClaim(cluster, vault, 'backup', signal) : undefined,
+  predecessor: await predecessorClaim(cluster, vault, signal),
 });
 
 /** Finds the volume of a deleted Vault of this name. A new Vault takes the first. */

@@ -282,7 +282,7 @@ export const vaultStatefulSet = (
           labels: { ...labels, ...(usesAzureIdentity(spec) && { 'azure.workload.identity/use': 'true' }) },
           annotations: {
             [RESTART_DIGEST]: restartDigest(spec),
-            'backup.velero.io/backup-volumes-excludes': 'journal,former-journal',
+            'backup.velero.io/backup-volumes-excludes': 'journal,former-journal,predecessor-journal',
             'scp.symphony.foundation/genesis-digest': config.trustDigest,
             ...(restoreRequest !== undefined && { [RESTORE_REQUEST]: restoreRequest }),
           },

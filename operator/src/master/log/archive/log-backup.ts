@@ -11,7 +11,7 @@ import { ArchiveError, endsFile, nameOf, packFile, unpackFile } from './archive-
 import { MAX_FILE_BYTES, PAUSE_MS, type Bucket } from './bucket-store.ts';
 
 export interface LogBackupOptions {
-  readonly archive: Pick<Archive, 'blocks' | 'hole'>;
+  readonly archive: Pick<Archive, 'block' | 'blocks' | 'hole'>;
   readonly bucketAt: (prefix: string) => Bucket;
   /** The digest of the genesis, in hex. */
   readonly genesis: string;
@@ -89,10 +89,10 @@ export class LogBackup {
     const { archive, genesis } = this.#options;
     try {
       this.#open ??= await this.#findOpenObject();
-      while (!signal.aborted) {
+      while (!signal.aborted && (await archive.block(this.#open.last + 1n))) {
         const { first, last }: OpenObject = this.#open;
         const blocks = await this.#blocksOfObject(first);
-        // A master on an empty or older volume must not shorten its backup.
+        // A master that still fetches older blocks must not shorten its backup.
         if ((blocks.at(-1)?.height ?? 0n) <= last) break;
         await this.#bucket.put(objectName(first), [(await packFile(genesis, blocks)).content]);
         this.#open = openObjectAfter(blocks);
