@@ -34,12 +34,13 @@ const signedReport = async (reporter: JournalReporter): Promise<Command | undefi
 /** Runs until the signal aborts. A refused report needs no retry: a later statement has overtaken it. */
 export const reportJournal = async (reporter: JournalReporter, clock: Clock, signal: AbortSignal): Promise<void> => {
   const periodMs = journalReportPeriodMs(reporter.genesis);
+  const warn = (error: unknown): undefined => {
+    reporter.log.warn({ code: errorCode(error) }, "the journal's head is not reported in this period");
+  };
   while (!signal.aborted) {
     const due = Math.ceil((clock.now() + LEAD_MS) / periodMs) * periodMs;
     await clock.sleep(due - LEAD_MS - clock.now(), signal);
     if (signal.aborted) return;
-    const warn = (error: unknown): undefined =>
-      void reporter.log.warn({ code: errorCode(error) }, "the journal's head is not reported in this period");
     const report = await signedReport(reporter).catch(warn);
     await clock.sleep(Math.max(0, due - clock.now()), signal);
     if (report && !signal.aborted) await reporter.masters.submit(report, { ...WAITING, signal }).catch(warn);
