@@ -1519,9 +1519,11 @@ topics:
           [a successor](operate/vault-operations.md#renaming-a-vault-and-successors).
       PredecessorUndecided:
         cause: |-
-          A deleted Vault that may have had one of this Vault's tables has left its claims. A new Vault with the same people
-          would forget their revocations, erasures and spent budgets, so it does not start.
-        fix: Set [`spec.predecessor`](operate/vault-operations.md#renaming-a-vault-and-successors) to that Vault, or to `none`.
+          A deleted Vault that may have had one of this Vault's tables has left its claims. A new Vault with the same
+          people would forget their revocations, erasures and spent budgets, so it does not start.
+        fix: |-
+          Set [`spec.predecessor`](operate/vault-operations.md#renaming-a-vault-and-successors) to that Vault, or to
+          `none`.
       PredecessorRuns:
         cause: The Vault that `spec.predecessor` names, or its pod, still exists.
         fix: Delete that Vault, and keep its claims and its Secret. The successor then starts by itself.
@@ -2731,7 +2733,8 @@ topics:
         fix: Enlarge that PersistentVolumeClaim. A master whose volume is full stops deciding.
       ArchiveNotSent:
         cause: |-
-          A master can't send its backup or its archive to [the bucket](reference/operations.md#a-bucket-for-the-archive).
+          A master can't send its backup or its archive to
+          [the bucket](reference/operations.md#a-bucket-for-the-archive).
           Its log has the cause: missing access keys, a missing permission, or a store that does not answer. The backup
           also waits for blocks that the master still fetches from the others. The master sends everything once it can.
         fix: Fix it soon, because the backup is old meanwhile, and the volume fills.

@@ -16,7 +16,7 @@ import type { Diagnosis } from '../../pod-diagnosis.ts';
 import type { OwnClaims } from './extra-volumes.ts';
 import { unownedMetadata, vaultObjectName, type ClaimTemplate } from './vault-objects.ts';
 
-type ClaimPurpose = keyof OwnClaims;
+type ClaimPurpose = 'journal' | 'backup';
 const VOLUMES = [...DATA_VOLUMES, 'journal', 'backup'] as const;
 type VolumePurpose = (typeof VOLUMES)[number];
 
