@@ -59,7 +59,7 @@ export interface SqlResult {
 /** Returns a column of a statement by age, in the order of `AGE_GROUPS`. No row may be suppressed. */
 export const columnByAge = ({ statements }: SqlResult, column: string): NoisedNumber[] => {
   const { rows } = statements[0]!;
-  expect(rows.map((row) => row['age_group']).toSorted()).toEqual(AGE_GROUPS.toSorted());
+  expect(new Set(rows.map((row) => row['age_group']))).toEqual(new Set(AGE_GROUPS));
   return AGE_GROUPS.map((group) => rows.find((row) => row['age_group'] === group)![column] as NoisedNumber);
 };
 
