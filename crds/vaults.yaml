@@ -1374,8 +1374,7 @@ spec:
                             maximum: 1000000000
                             format: int64
                           deletedRows:
-                            description: "With a cursor: what a comparison does with records whose rows are gone. If absent, they stay and the
-                              source differs."
+                            description: What a comparison does with records whose rows are gone. Records that are read by a cursor need it.
                             type: string
                             enum:
                               - keep
@@ -1762,6 +1761,33 @@ spec:
                             x-kubernetes-list-type: map
                             x-kubernetes-list-map-keys:
                               - attribute
+                          clampOutside:
+                            description: Columns whose values outside their range count as its nearer end.
+                            maxItems: 500
+                            type: array
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 200
+                              description: A column of the table.
+                          dropOutside:
+                            description: Columns whose values outside their range or list count as missing.
+                            maxItems: 500
+                            type: array
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 200
+                              description: A column of the table.
+                          accept:
+                            description: Doubts that refuse no file, because the files are right as they are.
+                            maxItems: 500
+                            type: array
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 250
+                              description: A doubt as a refusal names it, such as missing-codes:age.
                           others:
                             description: "The action for unmapped columns: ignore them, or report their name, type and coverage band, in public
                               (S3)."

@@ -1009,6 +1009,9 @@ topics:
       ValueInvalid:
         cause: A value does not fit its column. The message has the column and row.
         fix: Correct the value, or say in the mapping how it is written.
+      FileInDoubt:
+        cause: The file is valid, but [would give wrong answers](reference/imports.md#files-that-are-refused).
+        fix: Give the mapping one of the lines that the message lists for each cause. `vault sources` prints them in full.
       NothingMapped:
         cause: The folder has no data, or no row of the file maps.
         fix: Check the path, and run `table check`.
@@ -1340,7 +1343,6 @@ topics:
           The Vault keeps serving.
         fix: |-
           The message says which of these it is:
-          - Rows are gone from a database with a cursor. Set `postgres.deletedRows` to `keep` or `remove`.
           - The read of all rows was refused, with a code of [SourceFailed](#sourcefailed). Fix the rows or the mapping,
             and run `vault sources --compare`. For a source that can't be read whole, set
             `schedule.compareAfterHours: 0`.

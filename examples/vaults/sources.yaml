@@ -19,6 +19,7 @@ spec:
         secret: shop-reader # has the label scp.symphony.foundation/source=true
         query: SELECT id, customer, sold_at, product, status, updated_at FROM sales
         cursor: updated_at
+        deletedRows: remove
       schedule: { cron: "*/15 * * * *", lateAfterHours: 6 }
       mapping:
         subject: customer

@@ -30,7 +30,7 @@ import { ObserverView } from '@scs/vault/testing/observer-view.ts';
 import { runRealSlice } from '../privacy/real-slice.ts';
 
 const FILES = ['north.csv', 'south.csv'].map((name) => join(import.meta.dirname, '../../examples/try', name));
-const TABLE = 'north';
+const TABLE = 'records';
 const LIMITS = { memoryBytes: 256 * 1024 ** 2, threads: 1, timeoutMs: 60_000 };
 const domains: VaultSpec['domains'] = [{ name: TABLE, usages: ['marketing'], classes: ['query'] }];
 
@@ -80,7 +80,7 @@ test('a trial answers as Vaults that imported the same files', { timeout: 60_000
   const { folder, remove } = await aFolder();
   ending.defer(remove);
   const records = ending.use(await fileRecords({ data: FILES }));
-  const { catalogue } = records;
+  const catalogue = await new Trial(records).catalogueFor(`TABLE ${TABLE}`);
   const vaults: LocalVault[] = [];
   for (const [i, path] of FILES.entries()) {
     const options = { vault: OURS, enterprise: ENTERPRISE, catalogue, domains: [TABLE] };
@@ -95,8 +95,8 @@ test('a trial answers as Vaults that imported the same files', { timeout: 60_000
     noise: false,
   });
 
-  const text = `SELECT sex, smoker, count(*), avg(creatinine), sum(age) FROM north GROUP BY 1, 2 ORDER BY 1, 2;
-    SELECT date_trunc('quarter', enrolled), count(*) FROM north
+  const text = `SELECT sex, smoker, count(*), avg(creatinine), sum(age) FROM records GROUP BY 1, 2 ORDER BY 1, 2;
+    SELECT date_trunc('quarter', enrolled), count(*) FROM records
       WHERE diagnosis = 'asthma' AND enrolled BETWEEN '2025-01-01' AND '2025-12-31' GROUP BY 1 ORDER BY 1`;
   const source = { text, name: 'report' };
   const trial = new Trial(records);

@@ -41,6 +41,7 @@ const salesSource = (name: string, port: number, cursor?: string): Source => {
     query: QUERY,
     sslMode: 'require',
     cursor,
+    deletedRows: 'keep',
   };
   const mapping = cursor === undefined ? { producer: PRODUCER } : { producer: PRODUCER, key: 'id', changed: 'replace' };
   return Source.parse({ name, domain: DOMAIN, postgres, mapping });

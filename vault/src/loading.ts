@@ -449,7 +449,10 @@ export class SourceLoader {
       state.isReading = false;
     }
     if (source.consents) await this.#takeUpRefused(this.#states!);
-    if (delivered.length > 0) state.history = { ...state.history, lastDelivery: summaryOf(delivered, now()) };
+    if (delivered.length > 0) {
+      state.history = { ...state.history, lastDelivery: summaryOf(delivered, now()) };
+      state.warning = delivered.at(-1)!.result.warning;
+    }
     await this.#saveDeadlines(this.#states!);
     await saveHistory(store, state);
   }

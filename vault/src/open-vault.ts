@@ -3,6 +3,7 @@
  * journal (B8). The journal has a copy outside the volume. Beside that copy lie the spare keys, an
  * encrypted copy of the Vault's own keys, with which a Vault can be rebuilt without a backup.
  */
+import { bandSubjects } from '@scs/protocol/rules';
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { RestoreOutcome } from '@scs/protocol/resources';
@@ -132,6 +133,10 @@ const openStore = async (
     disclosed: manifest.domains.flatMap(({ name, disclosed }) => (disclosed ? name : [])),
     attributes: manifest.attributes,
     subjects: manifest.subjects,
+    sizeBand: {
+      band: manifest.sizeBand,
+      sizes: genesis.policy.fees.query.perSizeBand.map((_, band) => bandSubjects(genesis.policy, band)),
+    },
     ...(journalCopy && { journalCopy }),
     formerJournalCopy: formerJournalCopyOf(config),
     predecessor: predecessorIn(config),

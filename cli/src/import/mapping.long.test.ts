@@ -109,12 +109,14 @@ describe('one reader', { timeout: 120_000 }, () => {
     }
   });
 
-  test('the check knows tables whose rows name nobody, and notes a mark of deletion', async () => {
+  test('the check knows tables whose rows name nobody, and refuses a mark of deletion', async () => {
     const table = put('shop.yaml', 'table: shop\nrows: without-people\nkey: nr\ncolumns: { nr: integer, town: text }');
     const check = (text: string) => symphony(['table', 'check', put('shop.csv', text), '--catalogue', table]);
-    expect((await check('id,nr,town,is_deleted\n7,1,Ulm,0\n8,2,Ys,1')).out).toMatch(
-      /mark deleted rows.*2 of 2 rows map/s,
-    );
+    expect(await check('id,nr,town,is_deleted\n7,1,Ulm,0\n8,2,Ys,1')).toMatchObject({
+      code: 1,
+      out: expect.stringContaining('2 of 2 rows map'),
+      err: expect.stringContaining('mark deleted rows'),
+    });
     expect((await check('nr,town\n1,Ulm\n1,Ys')).err).toMatch(/column nr, row 2.*KeyNotUnique/);
   });
 });

@@ -7,8 +7,9 @@
  * - the whole output of `table check`, which proposes such an entry.
  */
 import * as z from 'zod';
-import { ConsentMapping, Mapping } from '@scs/protocol/resources';
+import { ConsentMapping, Mapping, PostgresSource } from '@scs/protocol/resources';
 import { parseWithSchema, parseYaml, readText, ScsError, unknownFields } from '@scs/client/core';
+import { cursorProblem } from '@scs/ingest';
 import type { FileMapping } from '@scs/trial';
 import type { Invocation, Options } from '../shell/command.ts';
 
@@ -24,7 +25,7 @@ const Entry = z.looseObject({
   domain: z.string().optional(),
   mapping: Fields.optional(),
   consents: Fields.optional(),
-  postgres: z.object({ query: z.string() }).optional(),
+  postgres: PostgresSource.pick({ query: true, cursor: true, deletedRows: true }).optional(),
 });
 export interface GivenMapping {
   /**
@@ -34,7 +35,7 @@ export interface GivenMapping {
   readonly json: string;
   readonly domain: string | undefined;
   readonly isOfConsents: boolean;
-  readonly query: string | undefined;
+  readonly postgres: z.infer<typeof Entry>['postgres'];
 }
 
 /** Reads the option's value as an entry. A bare mapping passes too, as all fields are optional. */
@@ -58,7 +59,7 @@ export const readMapping = async (given: string): Promise<GivenMapping> => {
   const isSourceEntry = ['domain', 'format', 'path'].some((field) => field in entry);
   const bareMapping = isSourceEntry ? {} : entry;
   const json = JSON.stringify(mapping ?? consents ?? bareMapping);
-  return { json, domain, isOfConsents: consents !== undefined, query: entry.postgres?.query };
+  return { json, domain, isOfConsents: consents !== undefined, postgres: entry.postgres };
 };
 
 /** Parses a mapping by `schema`, and refuses unknown fields. */
@@ -84,11 +85,15 @@ export interface GivenSource {
 /** Reads a whole mapping, which a Vault would take as it is. Throws ScsError. */
 export const readSource = async (given: string, isOfConsents: boolean): Promise<GivenSource> => {
   const loaded = await readMapping(given);
-  const { domain, query } = loaded;
+  const { domain, postgres } = loaded;
+  const query = postgres?.query;
   if (loaded.json === '{}') return { domain, query };
   if (loaded.isOfConsents || (isOfConsents && domain === undefined))
     return { domain, consents: parseStrictly(ConsentMapping, loaded, given) };
-  return { domain, query, mapping: parseStrictly(Mapping, loaded, given) };
+  const mapping = parseStrictly(Mapping, loaded, given);
+  const problem = postgres && cursorProblem(postgres, mapping);
+  if (problem) throw new ScsError('MappingInvalid', `${given}: ${problem}`);
+  return { domain, query, mapping };
 };
 
 /** Reads the settings that replace a guess: only written fields, no defaults. Throws ScsError. */

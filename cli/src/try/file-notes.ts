@@ -9,16 +9,7 @@ import { formatNumber, messageIn, type Tool } from '@scs/client/sql';
 import type { FileRecords } from '@scs/trial';
 
 /** Notes with these codes say which rows or people count, so they concern every statement. */
-const ABOUT_ROWS = new Set<NoteCode>([
-  'other-people',
-  'deletions-unmapped',
-  'change-log',
-  'old-versions',
-  'rows-left-out',
-  'person-placeholder',
-  'person-key-partial',
-  'computed-unread',
-]);
+const ABOUT_ROWS = new Set<NoteCode>(['other-people', 'rows-left-out', 'heavy-person', 'computed-unread']);
 
 /**
  * Keeps only letters and digits, in lower case. A heading and its name in SQL differ in case,

@@ -70,6 +70,11 @@ const limitsOf = ({ name: column, derivation: rule }: QueryAttribute): readonly 
   }
 };
 
+/** The values that any of the attribute's columns lists. */
+export const listedValues = ({ limits = [] }: ImportAttribute): string[] => [
+  ...new Set(limits.flatMap((limit) => (limit.kind === 'NotListed' ? limit.values : []))),
+];
+
 const isServed = ({ state }: QueryAttribute): boolean => state === 'active' || state === 'deprecated';
 const hasLeftTable = ({ state }: QueryAttribute): boolean => state === 'retired' || state === 'superseded';
 

@@ -3,7 +3,7 @@
  * it on the whole file, and stores nothing. A mapping says which of the file's columns fill which
  * attributes of the table. A row "maps" if its cells pass all checks.
  */
-import { textsOf } from '@scs/protocol/core';
+import { noteOf, textsOf, type Note } from '@scs/protocol/core';
 import type { Mapping, PostgresSource } from '@scs/protocol/resources';
 import { alignColumns } from '@scs/runtime';
 import type { ImportAttribute } from './attributes.ts';
@@ -13,6 +13,8 @@ import { inspectParquet } from './formats/parquet.ts';
 import { textRows } from './formats/text-rows.ts';
 import { lastRowFault } from './corrections.ts';
 import { describeRowFault, RowError, type ImportError, type RowFault } from './import-error.ts';
+import { isCause } from './gate/fates.ts';
+import { passGate, withFurtherCauses } from './gate/gate.ts';
 import { lacksHeader } from './guess/header.ts';
 import type { FirstRows } from './guess/profile.ts';
 import { toYamlFlow, type MappingPreset } from './guess/settings.ts';
@@ -75,13 +77,14 @@ export type Say = (line: string) => void;
 
 /** Returns the error with which an import refuses these losses, given that `rows` rows map. */
 export const refusalForLosses = (
-  [first]: readonly RejectedRows[],
+  [first, ...others]: readonly RejectedRows[],
   rows: number,
   unmatched: Mapping['unmatched'],
 ): ImportError | undefined => {
   if (!first) return undefined;
   const fault = { column: first.column, row: Number(first.firstRow), problem: `expected ${first.expected}` };
-  if (unmatched === 'refuse') return new RowError('ValueInvalid', fault);
+  const further = others.map((loss) => noteOf('cells-invalid', describeLoss(loss), { columns: [loss.column] }));
+  if (unmatched === 'refuse') return new RowError('ValueInvalid', fault).withCauses(further);
   return rows === 0 ? new RowError('NothingMapped', fault) : undefined;
 };
 export const assertLossesAllowed = (
@@ -187,17 +190,35 @@ export const sourceLines = (
   return [`- domain: ${domain}`, ...origin, '  mapping:', ...mappingLines(mapping).map((line) => `    ${line}`)];
 };
 
-const proposeAndPrint = async (checking: FileCheck, say: Say): Promise<Mapping> => {
+/** `causes` are the guesses that must not be made. */
+interface ChosenMapping {
+  readonly mapping: Mapping;
+  readonly causes: readonly Note[];
+}
+
+/** Leaves out the guessed format of each column whose order of day and month is open, so that nobody pastes it. */
+export const withoutGuessedOrder = (mapping: Mapping, notes: readonly Note[]): Mapping => {
+  const open = notes.flatMap(({ code, about }) => (code === 'date-order' ? (about.columns ?? []) : []));
+  const attributes = mapping.attributes.map((entry) => {
+    const { dateFormat: _, ...rest } = entry;
+    return open.includes(entry.column) ? rest : entry;
+  });
+  return { ...mapping, attributes };
+};
+
+const proposeAndPrint = async (checking: FileCheck, say: Say): Promise<ChosenMapping> => {
   const { csv, questions } = await sampleFile(checking, say);
   const proposal = await checking.propose({ ...checking.preset, ...(Object.keys(csv).length > 0 && { csv }) });
   const { mapping, subjectQuestion } = proposal;
-  section(say, 'Proposed for vault import --mapping FILE, or for spec.sources:', sourceLines(checking, mapping));
+  const causes = proposal.questions.filter(isCause);
+  const lines = sourceLines(checking, withoutGuessedOrder(mapping, causes));
+  section(say, 'Proposed for vault import --mapping FILE, or for spec.sources:', lines);
   section(say, 'For you to decide:', [
     ...questions,
-    ...textsOf(proposal.questions),
+    ...textsOf(proposal.questions.filter((question) => !isCause(question))),
     ...(subjectQuestion ? [subjectQuestion] : []),
   ]);
-  return mapping;
+  return { mapping, causes };
 };
 const recordTableLines = (
   records: DryRunResult['records'],
@@ -253,7 +274,7 @@ const printResult = (
 ): void => {
   const { rows, duplicates, findings, records, losses, notes } = result;
   section(say, 'The first records, as they would be stored:', recordTableLines(records, attributes));
-  section(say, 'Notes:', textsOf(notes));
+  section(say, 'Notes:', textsOf(notes.filter((note) => !isCause(note))));
   section(say, 'Values that questions would not see as written:', findings.map(findingLine));
   section(say, 'What would be lost:', lossLines(result, mapping));
   const rejectedRows = losses.reduce((sum, loss) => sum + Number(loss.rows), 0);
@@ -275,9 +296,17 @@ const assertImportable = (result: DryRunResult, mapping: Mapping): void => {
  * Reports its findings to `say`. Throws the ImportError with which an import would reject the file.
  */
 export const checkFile = async (checking: FileCheck, say: Say): Promise<void> => {
-  const mapping = checking.mapping ? { ...checking.mapping, ...checking.preset } : await proposeAndPrint(checking, say);
+  const { mapping, causes } = checking.mapping
+    ? { mapping: { ...checking.mapping, ...checking.preset }, causes: [] }
+    : await proposeAndPrint(checking, say);
   const result = await checking.attempt(mapping);
-  checking.onResult?.({ mapping, ...result });
+  checking.onResult?.({ mapping: withoutGuessedOrder(mapping, causes), ...result });
   printResult(result, mapping, checking.attributes, say);
-  assertImportable(result, mapping);
+  const notes = [...causes, ...result.notes];
+  try {
+    assertImportable(result, mapping);
+  } catch (error) {
+    throw withFurtherCauses(error, notes, mapping);
+  }
+  passGate(notes, mapping);
 };

@@ -2,7 +2,7 @@
  * A later file may correct stored records: by their key (`mapping.changed`, `mapping.deleted`), or
  * by replacing a period (`mapping.replaces`). These are the checks that need no database.
  */
-import type { Mapping, Replaces } from '@scs/protocol/resources';
+import type { Mapping, PostgresSource, Replaces } from '@scs/protocol/resources';
 import { ImportError, type RowFault } from './import-error.ts';
 
 const isDay = (text: string): boolean => new Date(text).toJSON()?.slice(0, 10) === text;
@@ -19,6 +19,21 @@ export const correctionsProblem = ({ key, changed, deleted, replaces }: Mapping)
   if (correctsByKey && key === undefined)
     return 'mapping.changed and mapping.deleted need mapping.key, which says what record a row means';
   return replaces ? replacesProblem(replaces) : undefined;
+};
+
+/**
+ * A cursor never sees that a row is gone, so its records would stay unnoticed. With `changed: add` they are a history,
+ * which keeps them on purpose.
+ */
+export const cursorProblem = (
+  { cursor, deletedRows }: Pick<PostgresSource, 'cursor' | 'deletedRows'>,
+  { key, changed }: Partial<Mapping> = {},
+): string | undefined => {
+  if (cursor === undefined) return undefined;
+  if (key === undefined) return 'a cursor needs mapping.key, because some rows are read twice';
+  return deletedRows === undefined && changed !== 'add'
+    ? 'a cursor does not see deleted rows; to remove their records, give postgres the line deletedRows: remove; if the table only drops old rows, give it deletedRows: keep'
+    : undefined;
 };
 
 /** A year (2026), a month (2026-03) or a day (2026-03-02). */

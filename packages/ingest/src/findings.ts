@@ -66,6 +66,11 @@ export const limitFinding = (limit: ValueLimit, form: StoredForm, { rows, common
     return { value: shownValue(form, value).slice(0, MAX_QUOTED_LENGTH), rows: count, ...(near && { near }) };
   }),
 });
+/** Reports the numbers that `mapping.dropOutside` has made NULL. */
+export const droppedFinding = (finding: Finding, { low, high }: Record<'low' | 'high', string>): Finding => ({
+  ...finding,
+  says: `are outside ${low} to ${high}, and are stored as missing`,
+});
 /**
  * Reports values that lose precision when stored. The values are as the file writes them. A date's
  * lost times are only counted.

@@ -1,10 +1,18 @@
 /**
  * The reason why a file was not imported. The message names the column and row, but never a value.
  */
-import type { ErrorCode } from '@scs/protocol/core';
+import type { ErrorCode, Note } from '@scs/protocol/core';
 import { CodedError } from '@scs/runtime';
 
-export class ImportError extends CodedError<ErrorCode> {}
+export class ImportError extends CodedError<ErrorCode> {
+  /** The notes that refuse the file. Unlike the message, they may quote it. */
+  causes: readonly Note[] = [];
+
+  withCauses(causes: readonly Note[]): this {
+    this.causes = causes;
+    return this;
+  }
+}
 
 export interface RowFault {
   /** The part of a table that has the row, if the table has several files. */

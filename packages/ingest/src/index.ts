@@ -10,7 +10,14 @@ export {
   type ImportAttribute,
 } from './attributes.ts';
 export { findingKinds, findingLine, foldValue, printable, type Finding, type Tally } from './findings.ts';
-export { assertLossesAllowed, describeLoss, refusalForLosses, sourceLines, type DryRunResult } from './check.ts';
+export {
+  assertLossesAllowed,
+  describeLoss,
+  refusalForLosses,
+  sourceLines,
+  withoutGuessedOrder,
+  type DryRunResult,
+} from './check.ts';
 export {
   asciiNameOf,
   columnFinder,
@@ -43,7 +50,7 @@ export {
 export { consentFieldsOf } from './consent-mapping.ts';
 export { checkConsentFile, type GivenConsentSettings } from './consent-check.ts';
 export { proposeConsents } from './consent-proposal.ts';
-export { changedKeyFault, lastRowFault, parsePeriod, replacesProblem } from './corrections.ts';
+export { changedKeyFault, cursorProblem, lastRowFault, parsePeriod, replacesProblem } from './corrections.ts';
 export { meantPhoneNumber } from './legacy/former-phone-numbers.ts';
 export {
   CODES,
@@ -76,7 +83,17 @@ export {
   repeatedReferences,
 } from './guess/person-column.ts';
 export { partialKeyNote, personKeyOf, referringKey, wholeKeyColumn, type PersonKey } from './guess/person-key.ts';
-export { placeholderNotes, placeholdersAmong, type CountedName } from './guess/placeholders.ts';
+export { isCause } from './gate/fates.ts';
+export { FEW_ROWS, isMoreThanFew } from './gate/few.ts';
+export { overlapNotes, overlapSql, type Overlap } from './gate/overlap.ts';
+export { causeList, ownersMessage, passGate, withFurtherCauses } from './gate/gate.ts';
+export {
+  crowdNotes,
+  MIN_PLACEHOLDER_ROWS,
+  placeholderNotes,
+  placeholdersAmong,
+  type CountedName,
+} from './guess/placeholders.ts';
 export { cellReader } from './cells.ts';
 export { examplesOf, isPresent, rowsOf, type CountedValue, type Profile } from './guess/profile.ts';
 export {

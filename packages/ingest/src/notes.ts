@@ -1,4 +1,4 @@
-/** The warnings of imports and checks. None of them quotes a value from the file. */
+/** The notes of imports and checks. None of them quotes a value from the file. */
 import { distinctNotes, type NoteCode } from '@scs/protocol/core';
 import { formatColumnNames, INSTANT_TYPE, typeFor, type FileColumn, type ImportField } from './fields.ts';
 import { toYamlFlow } from './guess/settings.ts';
@@ -33,11 +33,12 @@ const CELL_NOTE_CODES: Readonly<Record<CellNote, NoteCode>> = {
   rounded: 'cells-rounded',
   unidentified: 'identifiers-unusable',
 };
-const SUM_ROW =
-  'look like a row of totals, and are stored for a person; to leave them out, use mapping.missing and unmatched: skip';
-export const cellNote = ({ from: column, kind }: ImportField, note: CellNote, rows: bigint | number): ImportNote => {
-  const says = note === 'doubtful' && kind === 'name' ? SUM_ROW : CELL_NOTES[note];
-  return importNote(CELL_NOTE_CODES[note], { column })`column ${column}: ${rows} rows ${says}`;
+export const cellNote = (field: ImportField, note: CellNote, rows: bigint | number): ImportNote => {
+  const { from: column, kind, doubtful } = field;
+  if (note !== 'doubtful' || kind !== 'name')
+    return importNote(CELL_NOTE_CODES[note], { column })`column ${column}: ${rows} rows ${CELL_NOTES[note]}`;
+  const totals = importNote('totals-row', { column });
+  return totals`column ${column}: ${rows} rows look like a row of totals, and count as a person's; to leave them out, give the mapping where: ${toYamlFlow([{ column, isNot: doubtful }])}`;
 };
 
 /** A column has amounts with currency signs, or only the names of currencies. */
@@ -85,14 +86,17 @@ export const columnNotes = (
   return [...distinctNotes(readingNotes), ...hashingNotes];
 };
 
+/** Returns the fields of the table's present columns for which the file has none. */
+export const absentFields = <F extends ImportField>(fields: readonly F[], matched: readonly unknown[]): F[] =>
+  fields.filter(({ optional, of }, i) => optional === 'unmapped' && !of?.isDropped && matched[i] === undefined);
+
 /**
  * Notes the attributes for which the file has no column. A Vault that takes part in no join needs
  * no identifier, so the lack of one is not noted.
  */
 export const absentNotes = (fields: readonly ImportField[], matched: readonly unknown[]): readonly ImportNote[] => {
-  const absent = fields
-    .filter(({ optional, identifier }, i) => optional === 'unmapped' && !identifier && matched[i] === undefined)
-    .filter(({ of }) => !of?.isDropped)
+  const absent = absentFields(fields, matched)
+    .filter(({ identifier }) => !identifier)
     .map(({ from }) => from);
   if (absent.length === 0) return [];
   const names = formatColumnNames(absent);

@@ -6,14 +6,15 @@ import { cellReader } from './cells.ts';
 import { wordsOf } from './column-names.ts';
 import { hasFractions, readingOf, type FileColumn } from './fields.ts';
 import { asWrittenDoubts, identifierDoubts, identifierFormatOf } from './guess/identifier.ts';
-import { missingCodeNotes } from './guess/missing-codes.ts';
 import { isPresent, type Profile } from './guess/profile.ts';
 import {
   DATE_FORMATS,
+  dateOrderNote,
   dateReading,
   markedReading,
   numberReading,
   serialReading,
+  swapsDayAndMonth,
   type Reading,
   type WrittenColumn,
 } from './guess/readings.ts';
@@ -116,11 +117,7 @@ export const mayHold = (attribute: ImportAttribute, column: SampledColumn): bool
  * undefined if that does not suit the attribute. In a `Reading`, `spelling` has the settings for
  * the mapping, and `doubts` has notes on what was guessed.
  */
-const inferredReading = (
-  { name, type }: ImportAttribute,
-  { profile }: SampledColumn,
-  written: WrittenColumn,
-): Reading | undefined => {
+const inferredReading = ({ name, type }: ImportAttribute, written: WrittenColumn): Reading | undefined => {
   if (type === 'string') return { spelling: {}, doubts: [] };
   // `markedReading` only lists cells such as "?" as missing values.
   if (type === 'boolean') return markedReading(written);
@@ -129,12 +126,7 @@ const inferredReading = (
   // if the user gave a scale, a decimal mark, a currency or rounding.
   if (name.endsWith('cents') && !isAmount(written.given)) return undefined;
   const reading = numberReading(written);
-  if (!reading || (type === 'integer' && reading.places > 0)) return undefined;
-  const numbers = profile.values.flatMap((one) => {
-    const number = reading.read(one.value);
-    return number === undefined ? [] : { ...one, number };
-  });
-  return { ...reading, doubts: [...reading.doubts, ...missingCodeNotes(written, numbers)] };
+  return type === 'integer' && reading?.places ? undefined : reading;
 };
 
 /**
@@ -143,11 +135,13 @@ const inferredReading = (
  * fail, so the fallback is the format that parses the most cells.
  */
 export const proposeReading = (attribute: ImportAttribute, column: SampledColumn, written: WrittenColumn): Reading => {
-  const inferred = inferredReading(attribute, column, written);
+  const inferred = inferredReading(attribute, written);
   if (inferred) return inferred;
   const { best, rival } = bestFormatOf(attribute, column, written.given) ?? {};
   const spelling = { ...best, ...markedReading(written).spelling };
   if (!rival) return { spelling, doubts: [] };
+  if (best?.dateFormat && rival.dateFormat && swapsDayAndMonth(best.dateFormat, rival.dateFormat))
+    return { spelling, doubts: [dateOrderNote(written, [best.dateFormat, rival.dateFormat])] };
   const otherWay = isPlainFormat(rival) ? 'without a scale' : `with ${toYamlFlow(rival)}`;
   return { spelling, doubts: [noteOf('reading-unsure', `can also be read ${otherWay}; check which is right`)] };
 };

@@ -45,7 +45,7 @@ import type { LocalTask, LocalVault } from './resolve.ts';
 import { namedAsIn } from './table-names.ts';
 import { Trial, TRIAL_WARNING, type TrialOptions } from './trial.ts';
 import { fitUnitNotes } from './fit-units.ts';
-import { mergedTableWarnings, unaskedWarnings, withoutUnasked, withUnknownNames } from './unasked.ts';
+import { assertNoFileNameForSeveral, unaskedWarnings, withoutUnasked, withUnknownNames } from './unasked.ts';
 
 /** A fit is either a training in rounds, or a lookalike model from one join across Vaults. */
 type TrialFitQuote =
@@ -93,6 +93,7 @@ const quoteTrialFit = async (
   const [table, ...further] = rows.tables;
   const offers = offersOf(vaults, catalogue, policy);
   const context = await quoteContextOf(table!, policy, fitTerms(rows, options), offers, further);
+  assertNoFileNameForSeveral(records, vaults, rows.tables, context);
   const planned = fitOfRows(rows, withNewestMethod(options), vaultNamesOf(context));
   const asked = vaults.filter(({ vault }) => context.vaults.some((one) => one.vault === vault));
   const people = asked.reduce((sum, vault) => sum + vault.people, 0);
@@ -102,10 +103,7 @@ const quoteTrialFit = async (
   });
   return {
     ...lenient(quote, givenPolicy),
-    unasked: [
-      ...mergedTableWarnings(vaults, rows.tables, context),
-      ...unaskedWarnings(records, vaults, rows.tables, context),
-    ],
+    unasked: unaskedWarnings(records, vaults, rows.tables, context),
     rareValues,
   };
 };

@@ -19,7 +19,9 @@ test(
     const path = join(folder.path, 'sale.csv');
     const counts = [RECORD_CAP + 1, RECORD_CAP, ...Array.from({ length: 498 }, () => 1)];
     writeFileSync(path, `subject,units\n${counts.map((count, i) => `${i},1\n`.repeat(count)).join('')}`);
-    using records = await fileRecords({ data: [path], catalogue });
+    await expect(fileRecords({ data: [path], catalogue })).rejects.toThrow('"0" has more than 100,000 records');
+    const mappings = [{ settings: { accept: ['beyond-record-cap', 'person-placeholder'] } }];
+    using records = await fileRecords({ data: [path], catalogue, mappings });
     const source = { text: 'SELECT count(DISTINCT subject) AS people FROM sale', name: 'test' };
     const answer = answerOf(await new Trial(records).ask(source, { budget: 90, noise: false }), new Date());
     expect(answer.tasks).toMatchObject([{ capped: { value: 1 } }]);

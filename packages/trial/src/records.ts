@@ -31,6 +31,8 @@ export interface StoredTable extends Pick<TrialVault, 'vault' | 'labels'> {
 export interface TrialRecords extends Disposable {
   readonly catalogue: Catalogue;
   readonly isDummy: boolean;
+  /** Whether the tables were inferred from the files, and so are named after them. */
+  readonly isInferred?: boolean;
   /** The tables that a statement may call by any name. */
   readonly unnamed: readonly string[];
   /**

@@ -97,7 +97,7 @@ const withTrialNames = (source: SqlSource, { stored = [] }: TrialRecords, postgr
 };
 
 /** A name for the table that several files make, which favours none of them. */
-const SHARED_NAME = 'records';
+export const SHARED_NAME = 'records';
 
 /** The Vault among `sites` whose file has given the table its name. */
 export const namesakeOf = (table: string, sites: readonly string[]): string | undefined =>

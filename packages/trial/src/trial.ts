@@ -43,7 +43,7 @@ import { plainTruth, type Truth } from './plain/index.ts';
 import { chargeOf, productionPolicy } from './policy.ts';
 import type { Snapshots, StoredTable, TrialRecords, TrialSnapshot, TrialVault } from './records.ts';
 import { namedAsIn, withSharedName } from './table-names.ts';
-import { mergedTableWarnings, unaskedWarnings, withoutUnasked, withUnknownNames } from './unasked.ts';
+import { assertNoFileNameForSeveral, unaskedWarnings, withoutUnasked, withUnknownNames } from './unasked.ts';
 import { unitNotes } from './units/notes.ts';
 
 export interface TrialOptions extends QuoteOptions, Pick<RunnerOptions, 'seed' | 'noise'> {
@@ -327,6 +327,8 @@ export class Trial {
     const planned = await this.#planned(source, options);
     const quote = await this.#quoted(planned, options);
     if (quote.obstacle) throw quote.obstacle;
+    if (!asksEachSite(planned.report))
+      assertNoFileNameForSeveral(this.#records, planned.vaults, planned.report.tables, quote.quoteContext);
     options.onQuote?.(quote);
     return this.#records.withSnapshots(planned.report, async (snapshots, all) => {
       const { usage, minimum } = quote.quoteContext.terms;
@@ -335,11 +337,7 @@ export class Trial {
       const stored = all
         .map((one) => ({ ...one, table: planned.renamed(one.table) }))
         .filter((one) => isOfMember(one, vaults));
-      const { report } = planned;
-      const warnings = [
-        ...(asksEachSite(report) ? [] : mergedTableWarnings(planned.vaults, report.tables, quote.quoteContext)),
-        ...unaskedWarnings(this.#records, planned.vaults, report.tables, quote.quoteContext),
-      ];
+      const warnings = unaskedWarnings(this.#records, planned.vaults, planned.report.tables, quote.quoteContext);
       return work({ group, catalogue: planned.catalogue, stored, warnings, isDummy: this.#records.isDummy }, quote);
     });
   }

@@ -5,7 +5,7 @@ import type { Table } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/errors';
 import type { QuoteContext } from '@scs/client/sql';
 import type { TrialRecords, TrialVault } from './records.ts';
-import { namesakeOf } from './table-names.ts';
+import { namesakeOf, SHARED_NAME } from './table-names.ts';
 
 /** The names of these tables, and of those that their linked columns read. */
 const neededTables = (tables: readonly Table[]): Set<string> => {
@@ -13,21 +13,28 @@ const neededTables = (tables: readonly Table[]): Set<string> => {
   return new Set([...tables.map(({ name }) => name), ...linked.map(({ table }) => table)]);
 };
 
-/** Files of one shape become one table, which answers to any name. A site's own name then promises less. */
-export const mergedTableWarnings = (
+/**
+ * Files of one shape become one table, which answers to any name. One file's name would then promise less than the
+ * answer has, unless all the files have that name. Throws ScsError.
+ */
+export const assertNoFileNameForSeveral = (
+  { isInferred, sites: given }: TrialRecords,
   vaults: readonly TrialVault[],
   tables: readonly Table[],
   { vaults: asked }: QuoteContext,
-): Note[] =>
-  tables.flatMap(({ name }) => {
+): void => {
+  for (const { name } of tables) {
     const sites = vaults
       .filter(({ vault, tables: own }) => own.includes(name) && asked.some((one) => one.vault === vault))
       .map(({ vault }) => vault);
     const namesake = namesakeOf(name, sites);
-    if (namesake === undefined) return [];
-    const text = `${name} stands for the rows of ${sites.length} sites here, not for one file. For that site alone, write FROM ${name}(vaults => '${namesake}'). A report with GROUP BY vault has a row for each.`;
-    return noteOf('merged-table', text, { table: name, sites });
-  });
+    if (!isInferred || namesake === undefined || sites.every((vault) => given?.get(vault)?.includes(name))) continue;
+    throw new ScsError(
+      'TableUnclear',
+      `${name} is the name of one file, but its table has the rows of ${sites.join(', ')}. For that file alone, write FROM ${name}(vaults => '${namesake}'). For all of them, write FROM ${SHARED_NAME}. GROUP BY vault gives a row for each.`,
+    );
+  }
+};
 
 /**
  * Warns of each Vault that was not asked because it lacks a table. `vaults` has the loaded tables,

@@ -77,7 +77,7 @@ export {
 } from './message.ts';
 export { moveAbort } from './move-abort.ts';
 export { nearestName } from './nearest-name.ts';
-export { isNoteCode, isStatementNote, type NoteCode } from './note-codes.ts';
+export { isNoteCode, isStatementNote, type ImportWarningCode, type NoteCode } from './note-codes.ts';
 export {
   type Advice,
   advisingNote,

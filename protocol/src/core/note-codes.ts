@@ -29,6 +29,10 @@ const OF_IMPORTS = {
   'revocations-carried': 'info',
   'ground-recorded': 'info',
   'grants-withheld': 'info',
+  'values-recased': 'info',
+  'deletions-awaited': 'info',
+  'few-repeats': 'info',
+  accepted: 'info',
   'sheets-unread': 'warning',
   'merged-cells': 'warning',
   'cells-doubtful': 'warning',
@@ -59,6 +63,28 @@ const OF_IMPORTS = {
   'impossible-phone': 'warning',
   'behind-cursor': 'warning',
   'row-security': 'warning',
+  'similar-names': 'warning',
+  'rows-left-out': 'warning',
+  'cells-invalid': 'warning',
+  'date-order': 'warning',
+  'values-outside': 'warning',
+  'missing-codes': 'warning',
+  'rare-codes': 'warning',
+  'totals-row': 'warning',
+  'columns-lacking': 'warning',
+  'keys-repeated': 'warning',
+  'impossible-phones': 'warning',
+  'beyond-record-cap': 'warning',
+  'beyond-size-band': 'warning',
+  'beyond-largest-band': 'warning',
+  'size-band-nearly-full': 'warning',
+} as const;
+
+type ImportCode = keyof typeof OF_IMPORTS;
+/** Each of these has a fate, which says whether it refuses a file of records. */
+export type ImportWarningCode = { [C in ImportCode]: (typeof OF_IMPORTS)[C] extends 'info' ? never : C }[ImportCode];
+
+const OF_CONSENTS = {
   'consent-not-begun': 'warning',
   'consent-ends-later': 'warning',
   'revocations-undated': 'warning',
@@ -67,9 +93,7 @@ const OF_IMPORTS = {
   'revocations-repeated': 'warning',
   'revocations-of-strangers': 'warning',
   'subjects-without-records': 'warning',
-  'similar-names': 'warning',
   'only-revocations-stored': 'warning',
-  'rows-left-out': 'warning',
 } as const;
 
 const OF_ANSWERS = {
@@ -168,7 +192,6 @@ const OF_TRIALS = {
   'dummy-data': 'warning',
   'interval-missed': 'warning',
   'local-trial': 'warning',
-  'merged-table': 'warning',
   'more-budget': 'info',
   'only-in-scs': 'info',
   'plain-fit': 'info',
@@ -268,11 +291,13 @@ const OF_TRIAL_FILES = {
   'column-renamed': 'info',
   'compared-as-written': 'warning',
   'excel-dates': 'info',
+  'names-alike': 'warning',
   'files-read': 'info',
   'files-unread': 'warning',
   'free-text': 'info',
   'hash-rules-guessed': 'warning',
   'header-unclear': 'warning',
+  'heavy-person': 'warning',
   'inferred-from-sample': 'info',
   'infinity-as-null': 'warning',
   'key-repeated': 'warning',
@@ -285,7 +310,6 @@ const OF_TRIAL_FILES = {
   'matches-missed': 'warning',
   'may-be-codes': 'warning',
   'may-be-dates': 'warning',
-  'missing-codes': 'warning',
   'never-null': 'info',
   'no-range': 'warning',
   'not-data': 'info',
@@ -318,6 +342,7 @@ const OF_TRIAL_FILES = {
 
 export const NOTE_SEVERITIES = {
   ...OF_IMPORTS,
+  ...OF_CONSENTS,
   ...OF_ANSWERS,
   ...OF_STATEMENTS,
   ...OF_TRIALS,

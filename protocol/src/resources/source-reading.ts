@@ -43,9 +43,7 @@ export const PostgresSource = z.object({
   deletedRows: z
     .enum(['keep', 'remove'])
     .optional()
-    .describe(
-      'With a cursor: what a comparison does with records whose rows are gone. If absent, they stay and the source differs.',
-    ),
+    .describe('What a comparison does with records whose rows are gone. Records that are read by a cursor need it.'),
 });
 export type PostgresSource = z.infer<typeof PostgresSource>;
 

@@ -176,6 +176,7 @@ const RowFilter = z.object({
   is: filterValues('Values of the rows that are read, in any letter case; "" is an empty cell.'),
   isNot: filterValues('Values of the rows that are left out.'),
 });
+const tableColumns = (what: string) => z.array(column('A column of the table.')).max(500).optional().describe(what);
 export const Mapping = z.object({
   subject: column("Column of the subject's name.").default('subject'),
   producer: Address.optional().describe(
@@ -300,6 +301,13 @@ export const Mapping = z.object({
     .max(508)
     .default([])
     .describe('Attributes whose column has another name, format or other values.'),
+  clampOutside: tableColumns('Columns whose values outside their range count as its nearer end.'),
+  dropOutside: tableColumns('Columns whose values outside their range or list count as missing.'),
+  accept: z
+    .array(z.string().min(1).max(250).describe('A doubt as a refusal names it, such as missing-codes:age.'))
+    .max(500)
+    .optional()
+    .describe('Doubts that refuse no file, because the files are right as they are.'),
   others: z
     .enum(['ignore', 'report'])
     .optional()

@@ -8,7 +8,14 @@ export const comparisonScenarios = (system: () => Sources): void => {
     const server = { host: '127.0.0.1', port: system().postgres.port, database: 'postgres', secret: 'reader' };
     return {
       name: 'shop',
-      postgres: { ...server, query: 'SELECT * FROM sales', cursor: 'changed', lookBack: 0, ...postgres },
+      postgres: {
+        ...server,
+        query: 'SELECT * FROM sales',
+        cursor: 'changed',
+        lookBack: 0,
+        deletedRows: 'keep',
+        ...postgres,
+      },
       mapping,
     };
   };
@@ -17,18 +24,14 @@ export const comparisonScenarios = (system: () => Sources): void => {
       CREATE TABLE sales AS SELECT n AS id, 'c' || n AS customer, 'tea' AS product, 10 * n AS changed FROM generate_series(1, 40) n`),
   );
 
-  test('the daily comparison repairs a silent change, and reports deleted rows until the manifest decides', async () => {
+  test('the daily comparison repairs a silent change, and the manifest must say what deleted rows mean', async () => {
     const { sql, follow, held } = system();
+    expect((await follow(shop({ deletedRows: undefined }), 0)).message).toContain('the line deletedRows: remove');
     await follow(shop(), 0);
     await sql("UPDATE sales SET product = 'jam' WHERE id = 1; DELETE FROM sales WHERE id = 2");
     expect((await follow(shop(), 23)).said).not.toContain('comparing');
-    expect(await follow(shop(), 24)).toMatchObject({
-      state: 'Current',
-      differs: expect.stringContaining('deletedRows'),
-    });
+    expect(await follow(shop(), 24)).toMatchObject({ state: 'Current' });
     expect(await held()).toEqual(expect.arrayContaining(['c1:jam', 'c2:tea']));
-    expect(await follow(shop(), 25)).toHaveProperty('differs');
-    expect(await follow(shop({ deletedRows: 'keep' }), 26)).not.toHaveProperty('differs');
     expect(await held()).toHaveLength(40);
 
     const mirror = shop({ deletedRows: 'remove' });

@@ -25,6 +25,7 @@ const readerOf =
         query: 'SELECT * FROM sales; -- all',
         cursor: 'changed',
         lookBack: 0,
+        deletedRows: 'keep',
         ...postgres,
       },
       mapping,

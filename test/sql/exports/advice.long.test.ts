@@ -101,7 +101,6 @@ const CASES: Readonly<Record<string, Case>> = {
   'a day for none': {
     files: [withOdd('day', '1900-01-01', () => '2025-03-04')],
     ask: count('day IS NULL'),
-    written: ['mapping.missing', 'missing: ["1900-01-01"]'],
     truth: 100,
   },
   'an offset': {

@@ -55,7 +55,7 @@ test('the advice on a text that holds times works', async () => {
   expect(after.truths, after.said).toEqual([31 * 24 - 1]);
 });
 
-test('a new Vault keeps the people apart, and one that has merged them warns and keeps its key', async () => {
+test('a new Vault keeps the people apart, and one that has merged them keeps its key', async () => {
   const { out, err } = await symphony(['table', 'new', '--from', SHOPS]);
   const sources = Source.array().parse(parse(/spec\.sources:\n((?: .*\n)+)/.exec(err)![1]!));
   const whole = sources.find(({ domain }) => domain === 'orders')!;
@@ -72,15 +72,14 @@ test('a new Vault keeps the people apart, and one that has merged them warns and
     });
     onTestFinished(() => store.close());
     return async (source: Source) => {
-      const said: string[] = [];
-      await importSources(store, [source], places, (line) => said.push(line));
-      const people = await store.database.read((sql) => sql.countRows('subjects'));
-      return { people, warns: said.join().includes('unique only together with shop_id') };
+      await importSources(store, [source], places, () => undefined);
+      return store.database.read((sql) => sql.countRows('subjects'));
     };
   };
   const readNew = await vault('new');
-  expect(await readNew(whole)).toEqual({ people: 900n, warns: false });
+  expect(await readNew(whole)).toBe(900n);
   const readOld = await vault('old');
-  expect(await readOld({ ...whole, mapping: partial })).toEqual({ people: 300n, warns: true });
+  await expect(readOld({ ...whole, mapping: partial })).rejects.toThrow('unique only together with shop_id');
+  expect(await readOld({ ...whole, mapping: { ...partial, accept: ['person-key-partial'] } })).toBe(300n);
   await expect(readOld(whole)).rejects.toMatchObject({ code: 'SubjectExpressionChanged' });
 });

@@ -1,9 +1,10 @@
 /**
- * Exports that plain SQL would misread. A trial and a Vault must give the same note, and the note's
+ * Exports that plain SQL would misread. A trial and a Vault must give the same note or refusal, and its
  * mapping must lead to the value that the export was built to have.
  */
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { ownersMessage } from '@scs/ingest';
 import { Mapping } from '@scs/protocol/resources';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { csv, tried } from '../../../packages/trial/src/testing/exports.ts';
@@ -15,7 +16,8 @@ const NOTED = /seem to repeat|current version|two forms|differ only in|Unix time
 
 const inVault = async (text: string): Promise<string> => {
   const attributes = [{ attribute: 'purchase.commodity', column: 'x' }];
-  return (await load(text, { subject: 'customer_id', attributes })).notes.join('\n');
+  const loading = load(text, { subject: 'customer_id', attributes });
+  return loading.then(({ notes }) => notes.join('\n'), ownersMessage);
 };
 
 /** Person i has one to three rows, numbered by k. */
@@ -119,7 +121,7 @@ test.each(ID_FORMS.slice(0, LONG_RUN ? undefined : 1))('ids with %s', async (dif
   expect((await tried({ 't.csv': both }, 'SELECT count(*) FROM t')).said).toContain(difference);
 });
 
-test("a Vault notes the guests' rows, however their name is padded", async () => {
+test("a Vault refuses the guests' rows, however their name is padded", async () => {
   const text = csv('customer_id,x', 100, (i) => [i > 30 ? i : ' guest', 1]);
   expect(await inVault(text)).toContain('"guest" in 30 rows');
 });

@@ -1,5 +1,6 @@
-/** A Vault warns of names that merge people, and does not let an export rename them. */
+/** A Vault refuses names that merge people, and does not let an export rename them. */
 import { afterAll, expect, test } from 'vitest';
+import { ownersMessage } from '@scs/ingest';
 import type { RecordOptions } from '@scs/vault/internal/import/import.ts';
 import { aFolder, openStore, PRODUCER } from '@scs/vault/testing/a-store.ts';
 import { bring, owners, say, SHOP } from './shop-vault.ts';
@@ -24,11 +25,12 @@ test('a longer key replaces the names only while nothing depends on them', async
   expect((await owners(store, 'orders')).split(' ')).toContain('7:north/7');
 });
 
-test('such names beside the old records get a warning, and other new names none', async () => {
-  expect(await deliver((i) => `a${i},south/${i}`)).toContain('by a longer key');
+test('such names beside the old records are refused until the mapping accepts them, and other new names are not', async () => {
+  await expect(deliver((i) => `a${i},south/${i}`)).rejects.toThrow('by a longer key');
+  expect(await deliver((i) => `a${i},south/${i}`, { preset: { accept: ['people-renamed'] } })).toContain('done: ');
   expect(await deliver((i) => `b${i},new${i}`)).not.toContain('by a longer key');
 });
 
-test('an import names the placeholder of guests', async () => {
-  expect(await deliver((i) => `c${i},${i > 20 ? i : -1}`)).toContain('has "-1" in 20 rows');
+test('an import refuses the placeholder of guests', async () => {
+  expect(await deliver((i) => `c${i},${i > 20 ? i : -1}`).catch(ownersMessage)).toContain('has "-1" in 20 rows');
 });

@@ -121,18 +121,18 @@ test('a site with too few people is suppressed, and the others are shown', async
   expect(result.suppressed).toEqual([['tiny/main']]);
 });
 
-test("one file's name for a table of several gets a warning, whose advice gives that file's rows", async () => {
+test("one file's name for a table of several is refused, with the ways to ask one file and all", async () => {
   const people = (count: number) => csv('id,age', count, (i) => [i, 20 + (i % 50)]);
   using files = written({ 'north.csv': people(700), 'south_end.csv': people(500) });
   using own = await fileRecords({ data: files.data });
   const counted = async (from: string) => {
-    const { warnings, tables } = await ask(`SELECT count(*) ${from}`, {}, own);
-    const advice = warnings.find(({ code }) => code === 'merged-table')?.text;
-    return { counts: tables[0]!.result.rows.map(([count]) => count!.text), advice };
+    const { tables } = await ask(`SELECT count(*) ${from}`, {}, own);
+    return tables[0]!.result.rows.map(([count]) => count!.text);
   };
-  const merged = await counted('FROM south_end');
-  expect(merged.counts).toEqual(['1200']);
-  expect(await counted(/FROM \S+ => '.*'\)/.exec(merged.advice!)![0])).toEqual({ counts: ['500'] });
-  expect(await counted('FROM south_end GROUP BY vault')).toEqual({ counts: ['700', '500'] });
-  expect(await counted('FROM patient')).toEqual({ counts: ['1200'] });
+  const refusal = String(await counted('FROM south_end').catch((error: Error) => error.message));
+  const [ofOne, ofAll] = refusal.match(/FROM \w+(\(.*'\))?/g)!;
+  expect(await counted(ofOne)).toEqual(['500']);
+  expect(await counted(ofAll!)).toEqual(['1200']);
+  expect(await counted('FROM south_end GROUP BY vault')).toEqual(['700', '500']);
+  expect(await counted('FROM patient')).toEqual(['1200']);
 });

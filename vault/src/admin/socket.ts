@@ -42,7 +42,7 @@ import { ActivationError, MAX_MESSAGE } from '../activation/activate.ts';
 import type { ActivationCommands } from '../activation/commands.ts';
 import { WebhookError } from '../activation/webhook.ts';
 import { BackupError } from '../backup/storage.ts';
-import { ImportError } from '@scs/ingest';
+import { ImportError, ownersMessage } from '@scs/ingest';
 import type { Dividends } from '../dividends/dividends.ts';
 import { lostReports, waiveImports } from '../import/missing.ts';
 import { cutTextNotices } from '../import/long-texts.ts';
@@ -364,7 +364,6 @@ const answer = async (services: AdminServices, request: http.IncomingMessage, sa
 
 /** The messages of these errors never quote the Vault's data. */
 const SAFE_ERRORS = [
-  ImportError,
   ActivationError,
   WebhookError,
   BackupError,
@@ -377,6 +376,7 @@ const SAFE_ERRORS = [
 const MASTERS_SILENT =
   'no master answered the Vault, so nothing was changed. Check your proxy and firewall, or ask the operator, and try again';
 const failure = (error: unknown): AdminOutcome => {
+  if (error instanceof ImportError) return failedOutcome(error.code, ownersMessage(error));
   if (SAFE_ERRORS.some((kind) => error instanceof kind))
     return failedOutcome(errorCode(error), (error as Error).message);
   if (error instanceof MastersUnavailable) return failedOutcome(error.code, MASTERS_SILENT);

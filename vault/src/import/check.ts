@@ -1,9 +1,25 @@
 /** Runs `import --check` in a Vault, without blocking its writer. */
-import { dryRunConsents, dryRunRecords, stagedRowsSql, type DryRun, type ImportFile } from '@scs/ingest/staging';
+import {
+  dryRunConsents,
+  dryRunRecords,
+  stagedRowsSql,
+  type DryRun,
+  type ImportFile,
+  type RecordCheck,
+} from '@scs/ingest/staging';
+import { ImportError } from '@scs/ingest';
+import { recordsTable } from '../store/database/schema.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { withSamePeople } from './delivery/same-people.ts';
 import { identifyStaged } from './delivery/staged-people.ts';
-import { attributesIn, rulesOf, type ConsentOptions, type Progress, type RecordOptions } from './import.ts';
+import {
+  attributesIn,
+  importRecords,
+  rulesOf,
+  type ConsentOptions,
+  type Progress,
+  type RecordOptions,
+} from './import.ts';
 
 /**
  * Lets the ingest package's dry run use this Vault. `connected` runs work on a connection of its
@@ -25,20 +41,42 @@ const inVault = (store: VaultStore, file: ImportFile, say: Progress, name = ''):
   }),
 });
 
-/** Throws the ImportError with which an import would refuse the file. */
+type Checked = Parameters<NonNullable<RecordCheck['onResult']>>[0];
+
+const isDoubt = (error: unknown): error is ImportError => error instanceof ImportError && error.code === 'FileInDoubt';
+const asDoubt = (error: unknown): ImportError => {
+  if (isDoubt(error)) return error;
+  throw error;
+};
+
+/** Whether an import could refuse a file that passes by itself: for the stored records, or for the size band. */
+const dependsOnRecords = async (
+  { database, sizeBand }: VaultStore,
+  domain: string,
+  { rows }: Checked,
+): Promise<boolean> =>
+  rows > (sizeBand?.sizes[sizeBand.band] ?? Infinity) ||
+  database.read(async (sql) => (await sql.hasRows('subjects')) || sql.hasRows(recordsTable(domain)));
+
+/**
+ * Reports on the file, and then rehearses its import beside the writer. Throws the ImportError with which an import would
+ * refuse the file.
+ */
 export const checkRecords = async (
   store: VaultStore,
   domain: string,
   file: ImportFile,
   say: Progress,
-  { mapping, preset, name }: RecordOptions = {},
+  options: RecordOptions = {},
 ): Promise<void> => {
+  const { mapping, preset, name } = options;
   // Reject an invalid domain or mapping before reading the file.
   rulesOf(store, domain, mapping, preset);
   const run = inVault(store, file, say, name);
   const identify: DryRun['identify'] = async (sql, staged) =>
     run.identify(sql, await withSamePeople(sql, store.catalogue, domain, staged));
-  await dryRunRecords(
+  let checked: Checked | undefined;
+  const refusal = await dryRunRecords(
     { ...run, identify },
     {
       domain,
@@ -47,8 +85,17 @@ export const checkRecords = async (
       mapping,
       preset,
       rulesOf: (chosen) => rulesOf(store, domain, chosen),
+      onResult: (result) => (checked = result),
     },
-  );
+  ).then(() => undefined, asDoubt);
+  if (checked && (await dependsOnRecords(store, domain, checked))) {
+    const rehearsal = { ...options, mapping: checked.mapping, isRehearsal: true };
+    await importRecords(store, domain, file, () => undefined, rehearsal).catch((error: unknown) => {
+      // The rehearsal's doubts include those of the file alone.
+      throw isDoubt(error) ? error : (refusal ?? error);
+    });
+  }
+  if (refusal) throw refusal;
 };
 
 /** Throws the ImportError with which an import would refuse the file. */

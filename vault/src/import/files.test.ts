@@ -167,10 +167,10 @@ test('a listed day means none in any format, and one that is not listed is noted
   expect(await store.database.read((sql) => sql.rows(days))).toEqual([{ day: '9999-12-31' }, { day: null }]);
 });
 
-test('a row of totals is told of, and can be left out', async () => {
+test('a row of totals refuses its file, and can be left out', async () => {
   await load(`${FILE}Total,2\n`, { missing: ['Total'], unmatched: 'skip' });
   expect(await held()).toEqual(BOTH);
-  expect((await load(`${FILE}Total,\n`)).notes.join()).toContain('column who: 1 rows look like a row of totals');
+  await expect(load(`${FILE}Total,\n`)).rejects.toThrow('column who: rows look like a row of totals');
 });
 
 test('Parquet with binary text, NaN and a column that hides the numbers of rows', async () => {
@@ -203,11 +203,11 @@ test("a receipt's lines need a key of several columns, which knows the receipts 
   expect(await listDocuments(store, 'ann')).toMatchObject([{ of: { record: 'r1' } }]);
 });
 
-test('a cumulative export brings what is new, equal records too; where the mapping is silent, a note tells of it', async () => {
+test('a cumulative export brings what is new, equal records too; where the mapping is silent, a few repeats get a note', async () => {
   await load(FILE);
   expect(await load(`${FILE}ann,tea\nbob,tea\n`, { cumulative: true })).toMatchObject({ rows: 2n, duplicates: 2n });
-  expect((await load('who,what\nann,jam\n')).notes.join()).not.toContain('cumulative');
-  expect((await load(`${FILE}cem,tea\n`)).notes.join()).toContain('mapping.cumulative');
+  expect((await load('who,what\nann,jam\n')).notes.join()).not.toContain('equal');
+  expect((await load(`${FILE}cem,tea\n`)).notes.join()).toContain('2 rows equal stored records');
 });
 
 test('a folder is read with its subfolders, each content once; one without data is told of and holds up no other', async () => {

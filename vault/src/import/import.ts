@@ -114,6 +114,8 @@ export interface RecordOptions extends Delivery {
   readonly replaces?: Replaces | undefined;
   /** The source whose records a command replaces. */
   readonly asSource?: string | undefined;
+  /** Goes as far as the gate, and then rolls back. */
+  readonly isRehearsal?: boolean | undefined;
 }
 
 /**
@@ -173,7 +175,6 @@ const recordFileOf = (file: ImportFile, options: RecordOptions, replaces: Replac
     ...file,
     replacement: replaces && { ...replaces, name, origin, asSource, whole, alongside, isConfirmed },
     guard: isGuarded ? { source: origin.name, doubt } : undefined,
-    goneFrom: options.countsGone ? origin?.name : undefined,
   };
 };
 
@@ -218,11 +219,7 @@ export const importRecords = (
     stage: async (sql, table) => withSamePeople(sql, store.catalogue, domain, await stage(sql, table, rules)),
     shapeOf: (staged) => shapeOf(staged, file, origin?.name ?? asSource, replacesAll),
     load: (step) =>
-      loadRecords(
-        { ...step, domain, mapping: mapping ?? {}, hasOneRow, isUnordered, isAppended },
-        recordFile,
-        store.catalogue,
-      ),
+      loadRecords({ ...step, domain, mapping: mapping ?? {}, hasOneRow, isUnordered, isAppended }, recordFile, store),
   };
   return importOnce(store, request, progress);
 };

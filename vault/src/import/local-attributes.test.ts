@@ -29,6 +29,7 @@ const mapping = (others?: Mapping['others']): Mapping => ({
   producer: PRODUCER,
   attributes: [],
   unmatched: 'refuse',
+  cumulative: false,
   ...(others && { others }),
 });
 const load = async (others?: Mapping['others'], select = SELECT): Promise<void> => {

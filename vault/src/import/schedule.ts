@@ -35,6 +35,8 @@ export interface SourceState {
   /** For a source with a legal basis: whether it covers all its people. It is undefined until that was checked. */
   cover?: 'waiting' | 'made' | 'partly' | 'elsewhere';
   leftOut?: NonNullable<SourceStatus['leftOut']>;
+  /** The last delivery's warning that a later one may be refused. */
+  warning?: string | undefined;
   isReading?: boolean;
   failure?: { readonly message: string; readonly retryAt: number } | undefined;
 }
@@ -180,6 +182,7 @@ export const statusOf = (state: SourceState, now: number): SourceStatus => {
   else if (cover === 'elsewhere' && !state.failure) status.differs = COVERS_NOBODY;
   else if (cover === 'partly' && !state.failure) status.differs = MISSES_FILES;
   if (state.isGone) status.warning = FILE_GONE;
+  else if (state.warning !== undefined) status.warning = state.warning;
   if (leftOut && Object.keys(leftOut).length > 0) status.leftOut = leftOut;
   if (message !== undefined) status.message = message.slice(0, MAX_MESSAGE_LENGTH);
   if (history.lastRead) status.lastReadTime = timeText(history.lastRead.time);

@@ -1,7 +1,7 @@
 /** Reads a source of any kind, by the reader of that kind (`readers/`). */
 import { kindOfSource, type Source, type SourceKind } from '@scs/protocol/resources';
 import { CloudError } from '@scs/runtime/cloud';
-import { ImportError, prefixed, type FileFormat } from '@scs/ingest';
+import { causeList, ImportError, prefixed, type FileFormat } from '@scs/ingest';
 import { namingOf } from '../store/subjects/spellings.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { sourceNameOf } from './delivery/delivery.ts';
@@ -105,9 +105,12 @@ export const readSource = async (source: Source, options: ReadOptions): Promise<
     wasRead,
     isDaily,
     named: async (name, work) => {
+      const say = prefixed(`${name}: `, progress);
       try {
-        return await work(prefixed(`${name}: `, progress));
+        return await work(say);
       } catch (error) {
+        // The status has the causes without their values. Only the owner's command gets these lines.
+        if (error instanceof ImportError) for (const line of causeList(error)) say(line);
         faults.push(deferrableFault(error, name, source));
         return undefined;
       }

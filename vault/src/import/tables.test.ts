@@ -82,17 +82,17 @@ test('a period is replaced by the days of a timestamp', async () => {
 });
 
 const ODD = `subject,cause,grade,age,serum_level,smoker
-d1,Respiratory,12,111,1.255,Yes
-d2,Respiratory,9,40,13,no
-d3,rare,9,40,1.25,yes
+d1,Respi ratory,12,111,1.255,Ye s
+d2,Respi ratory,9,40,13,no
+d3,rare,9,40,1.25,Yes
 `;
 const FINDINGS = [
   'column age: 1 value is outside 0 to 110, and counts as the nearer end: "111" (1)',
-  'column cause: 3 values are not listed, and count as NULL: "Respiratory" (2; the list has "respiratory"), "rare" (1)',
+  'column cause: 3 values are not listed, and count as NULL: "Respi ratory" (2; the list has "respiratory"), "rare" (1)',
   'column grade: 1 value is not listed, and counts as NULL: "12" (1)',
   'column serum_level: 1 value is outside 0 to 12, and counts as the nearer end: "13.00" (1)',
   'column serum_level: 1 value has more places than the column\'s 2, and is rounded: "1.255" (1)',
-  'column smokes: 1 value narrowly misses the list, and counts as false: "Yes" (1; the list has "yes")',
+  'column smokes: 1 value narrowly misses the list, and counts as false: "Ye s" (1; the list has "yes")',
 ];
 test('nothing vanishes: the owner alone is told the values, and no report keeps them', async () => {
   const checked: string[] = [];
@@ -105,12 +105,12 @@ test('nothing vanishes: the owner alone is told the values, and no report keeps 
     tellOwner: (line) => told.push(line),
   });
   expect(told).toEqual(FINDINGS.map((line) => `note: ${line}`));
-  expect(logged.join()).not.toMatch(/Respiratory|rare|111/);
+  expect(logged.join()).not.toMatch(/ratory|rare|111/);
 
   await store.erase('d3');
   expect((await importReports(store)).at(-1)?.findings[1]).toMatchObject({
     rows: 3,
-    commonest: [{ value: 'Respiratory', rows: 2, near: 'respiratory' }],
+    commonest: [{ value: 'Respi ratory', rows: 2, near: 'respiratory' }],
   });
   expect(
     JSON.stringify(await store.database.read((sql) => sql.rows('SELECT notes, findings FROM import_reports'))),

@@ -12,6 +12,13 @@ import type { VaultKeys } from './keys.ts';
 import type { RangeLimits, SnapshotFolders } from './snapshots/segment-writer.ts';
 import type { DiskSpace } from './database/disk-space.ts';
 
+export interface SizeBand {
+  /** The manifest's `spec.sizeBand`. */
+  readonly band: number;
+  /** The most people in each of the group's bands. */
+  readonly sizes: readonly number[];
+}
+
 export interface StoreOptions extends Pick<
   DatabaseOptions,
   'key' | 'file' | 'httpfs' | 'memoryLimitBytes' | 'threads' | 'onRead'
@@ -38,6 +45,8 @@ export interface StoreOptions extends Pick<
   readonly attributes?: readonly Pick<OwnAttribute, 'domain' | 'local' | 'type'>[];
   /** The kind of the subjects' names. Without it they are codes. */
   readonly subjects?: SubjectNaming | undefined;
+  /** Without it, imports take any number of people. */
+  readonly sizeBand?: SizeBand;
   /** Opens the journal's copy outside the volume (B8). Without it, the journal is only local. */
   readonly journalCopy?: (keys: VaultKeys) => JournalCopy;
   /** Makes a new database that of a Vault which has lost its own (B8). */

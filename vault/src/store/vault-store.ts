@@ -59,7 +59,7 @@ import { RANGE_LIMITS } from './snapshots/segment-writer.ts';
 import { snapshotFields } from './snapshots/key-digests.ts';
 import { Snapshots } from './snapshots/snapshots.ts';
 import { prepareDatabase, recoverStore } from './startup.ts';
-import { prepareFolders, type StoreFolders, type StoreOptions } from './store-options.ts';
+import { prepareFolders, type SizeBand, type StoreFolders, type StoreOptions } from './store-options.ts';
 import { StoreVolume } from './store-volume.ts';
 import { addKey, removeKey, type KeyChange, type KeyChangeOutcome } from './subjects/subject-keys.ts';
 import { isUnnamed, recallName, subjectId } from './subjects/subjects.ts';
@@ -82,6 +82,7 @@ export class VaultStore {
   /** The domains that the manifest offers to tasks. */
   readonly domains: readonly string[];
   readonly disclosed: readonly string[];
+  readonly sizeBand: SizeBand | undefined;
   readonly database: Database;
   readonly keys: VaultKeys;
   readonly folders: StoreFolders;
@@ -123,6 +124,7 @@ export class VaultStore {
     this.enterprise = options.enterprise;
     this.domains = options.domains;
     this.disclosed = options.disclosed ?? [];
+    this.sizeBand = options.sizeBand;
     this.#schema = new RecordSchema(options, database, (work) => this.write('learn', work));
     this.database = database;
     this.keys = keys;

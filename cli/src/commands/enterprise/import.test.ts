@@ -55,11 +55,11 @@ test('a table file needs no mapping, and the check names what would vanish', asy
   );
   const run = async (text: string, ...more: string[]) =>
     symphony(['table', 'check', await put('d.csv', text), '--catalogue', catalogue, '--subject', 'nr', ...more]);
-  const text = 'Nr;Cause;Level;Died;Seen\n1;Respiratory;7,25;yes;2024-03-01 21:30\n';
-  expect((await run(text)).out).toMatch(/1 +Respiratory +true +7.3 +2024-03-01 21:30:00\n/);
+  const text = 'Nr;Cause;Level;Died;Seen\n1;respi_ratory;7,25;yes;2024-03-01 21:30\n';
+  expect((await run(text)).out).toMatch(/1 +respi_ratory +true +7.3 +2024-03-01 21:30:00\n/);
   expect(JSON.parse((await run(text, '-o', 'json')).out)).toMatchObject({
     findings: [
-      { column: 'cause', kind: 'NotListed', rows: 1, commonest: [{ value: 'Respiratory', near: 'respiratory' }] },
+      { column: 'cause', kind: 'NotListed', rows: 1, commonest: [{ value: 'respi_ratory', near: 'respiratory' }] },
       { column: 'level', kind: 'OutOfRange', commonest: [{ value: '7.3' }] },
       { column: 'level', kind: 'TooPrecise', commonest: [{ value: '7,25' }] },
     ],
@@ -123,7 +123,8 @@ test("a table file's only table needs no --table, also beside the tables of a gr
 
 test('what the rows leave open is asked, and a file that would be refused ends with 1', async () => {
   const { code, out, err } = await check(await put('b.csv', 'Customer ID,Date\nann,01/03/2024\n,02/03/2024\n'));
-  expect(out).toMatch(/Column Date can be read in two ways.*dateFormat: "%d\/%m\/%Y"/);
+  expect(out).not.toContain('dateFormat');
+  expect(err).toMatch(/Column Date has no date that tells[^]+day comes first.*dateFormat: "%d\/%m\/%Y"/);
   expect([code, err]).toEqual([1, expect.stringContaining('column Customer ID, row 2')]);
   expect((await check(join(folder, 'none.csv'))).err).toContain('FileMissing');
 });

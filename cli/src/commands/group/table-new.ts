@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { textsOf, type Note } from '@scs/protocol/core';
 import { UsageError } from '@scs/client/errors';
 import { tableFileText, withTableFile } from '@scs/client/tables';
-import { asciiNameOf, sourceLines } from '@scs/ingest';
+import { asciiNameOf, sourceLines, withoutGuessedOrder } from '@scs/ingest';
 import { isWithoutPeople, type ColumnDefinition, type TableDefinition } from '@scs/protocol/catalogue';
 import type { Mapping, PostgresSource } from '@scs/protocol/resources';
 import type { InferredTable } from '@scs/trial';
@@ -107,11 +107,11 @@ interface MappedSource {
   readonly postgres: PostgresSource | undefined;
 }
 
-const sourcesOf = ({ definition, mappings, files }: TableWithFiles): MappedSource[] =>
+const sourcesOf = ({ definition, mappings, files, notes }: TableWithFiles): MappedSource[] =>
   files.map(({ path, database }, i) => ({
     domain: definition.name,
     path,
-    mapping: mappings[i]!,
+    mapping: withoutGuessedOrder(mappings[i]!, notes),
     postgres: database?.source,
   }));
 

@@ -83,13 +83,13 @@ test("--runs judges the exposure's interaction, as the summary shows it", async 
 });
 
 /** Its policy leaves hardly any noise, so that one person stands out. */
-const rehearsed = async (text: string, data: string[]) => {
+const rehearsed = async (text: string, data: string[], accept: string[] = []) => {
   const policy = productionPolicy();
   const ample = {
     maxEpsilonPerTask: 10n ** 9n,
     subjectLimitMicroRho: { ...policy.privacy.subjectLimitMicroRho, analytics: 10n ** 12n },
   };
-  using records = await fileRecords({ data });
+  using records = await fileRecords({ data, mappings: [{ settings: { accept } }] });
   const rehearsal = new Rehearsal(records, { ...policy, privacy: { ...policy.privacy, ...ample } });
   return await rehearsal.run(await rehearsal.quote(readStudy(text, 'a.yaml')), { seed: '1' });
 };
@@ -115,7 +115,7 @@ test('B4: each step of a rehearsal warns of people beyond the record cap', async
     /sql: .*>= 40/s,
     'sql: SELECT subject, bool_or(treated) AS treated, bool_or(died) AS died FROM visit GROUP BY subject',
   );
-  const { steps } = await rehearsed(text, [path]);
+  const { steps } = await rehearsed(text, [path], ['beyond-record-cap']);
   expect(steps.map(({ warnings }) => textsOf(warnings).join().includes('more than 100,000 records'))).toEqual([
     true,
     true,

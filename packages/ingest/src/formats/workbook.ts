@@ -173,7 +173,7 @@ const isFilled = (cell: TypedCell): boolean => cell !== undefined && (typeof cel
  */
 class SheetVisitor implements XmlVisitor {
   readonly #book: Workbook;
-  readonly #onMerged: (() => void) | undefined;
+  readonly #onMerged: OnMerged | undefined;
   readonly #rows: TypedRow[] = [];
   readonly #cellText = new CellText();
   /** The row and the cell that are being read. */
@@ -182,7 +182,7 @@ class SheetVisitor implements XmlVisitor {
   #column = -1;
   #cell: { type: string; style: Style; isFormula: boolean } = { type: 'n', style: undefined, isFormula: false };
 
-  constructor(book: Workbook, onMerged: (() => void) | undefined) {
+  constructor(book: Workbook, onMerged: OnMerged | undefined) {
     this.#book = book;
     this.#onMerged = onMerged;
   }
@@ -200,7 +200,7 @@ class SheetVisitor implements XmlVisitor {
       this.#cell = { type: attribute('t') ?? 'n', style, isFormula: false };
       this.#cellText.value = '';
     } else if (name === 'f') this.#cell.isFormula = true;
-    else if (name === 'mergeCell') this.#onMerged?.();
+    else if (name === 'mergeCell') this.#onMerged?.(Number(/\d+$/.exec(attribute('ref') ?? '')?.[0]));
   };
 
   readonly text = this.#cellText.add;
@@ -221,11 +221,14 @@ class SheetVisitor implements XmlVisitor {
   }
 }
 
+/** Takes the last line of a range of merged cells. */
+type OnMerged = (lastLine: number) => void;
+
 const sheetRows = async function* (
   path: string,
   book: Workbook,
   { part }: Sheet,
-  onMerged?: () => void,
+  onMerged?: OnMerged,
 ): AsyncGenerator<readonly TypedRow[], void> {
   const visitor = new SheetVisitor(book, onMerged);
   const parts = await openWorkbook(path);
@@ -277,8 +280,8 @@ const unreadNotes = (header: TypedRow, unreadSheets: readonly Sheet[]): ImportNo
 const rowsBelowHeader = async (path: string, book: Workbook, sheet: Sheet, header: TypedRow): Promise<FileRows> => {
   const names = namesIn(header);
   let hasMergedCells = false;
-  const onMerged = (): void => {
-    hasMergedCells = true;
+  const onMerged: OnMerged = (lastLine) => {
+    hasMergedCells ||= lastLine > header.line;
   };
   const isRecord = ({ cells, line }: TypedRow): boolean =>
     line > header.line && !names.every((name, i) => name === (cells[i] ?? ''));
@@ -286,7 +289,11 @@ const rowsBelowHeader = async (path: string, book: Workbook, sheet: Sheet, heade
     for await (const rows of sheetRows(path, book, sheet, onMerged)) yield rows.filter(isRecord);
   });
   const notes = hasMergedCells
-    ? [importNote('merged-cells')`the sheet has merged cells, whose value counts for the first of them alone`]
+    ? [
+        importNote(
+          'merged-cells',
+        )`the sheet has merged cells below its header, whose value counts for the first of them alone; unmerge and fill them`,
+      ]
     : [];
   return { ...table, description: `Excel workbook, sheet ${sheet.name}.`, shape: `, in sheet ${sheet.name}`, notes };
 };

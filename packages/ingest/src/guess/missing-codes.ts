@@ -17,21 +17,32 @@ const MIN_STEPS = 3;
 const RARE_BELOW = 0.1;
 const FREQUENT_ABOVE = 2;
 
-type CountedNumber = CountedValue & { readonly number: number };
+interface CountedNumber {
+  readonly number: number;
+  readonly rows: number;
+}
 
-/** On a scale from 1 to 5, a 99 is a code. A 7 is too near, and widens the scale instead. */
-const codesAmong = (numbers: readonly CountedNumber[]): CountedNumber[] => {
+export const mayBeCode = (number: number): boolean => CODE.test(String(number));
+
+/**
+ * On a scale from 1 to 5, a 99 is a code. A 7 is too near, and widens the scale instead. `between` counts the
+ * values that `numbers` leaves out, which must lie between its ends.
+ */
+export const codesAmong = <N extends CountedNumber>(
+  numbers: readonly N[],
+  between = { different: 0, rows: 0 },
+): N[] => {
   const { suspects = [], usual = [] } = Object.groupBy(numbers, ({ number }) =>
-    CODE.test(String(number)) ? 'suspects' : 'usual',
+    mayBeCode(number) ? 'suspects' : 'usual',
   );
   const distinct = new Set(usual.map(({ number }) => number));
   if (distinct.size < 2) return [];
   let most = Math.max(...distinct);
   let least = Math.min(...distinct);
-  const step = (most - least) / (distinct.size - 1);
-  const averageRows = rowsOf(usual) / distinct.size;
+  const step = (most - least) / (distinct.size + between.different - 1);
+  const averageRows = (rowsOf(usual) + between.rows) / (distinct.size + between.different);
 
-  const codes: CountedNumber[] = [];
+  const codes: N[] = [];
   for (const suspect of suspects.toSorted((a, b) => Math.abs(a.number) - Math.abs(b.number))) {
     const { number, rows } = suspect;
     const gap = Math.max(least - number, number - most);
@@ -52,10 +63,13 @@ const codesAmong = (numbers: readonly CountedNumber[]): CountedNumber[] => {
   return codes;
 };
 
+export const codesText = (cells: readonly string[], rows: number, things = 'numbers'): string =>
+  `has ${cells.join(' and ')} in ${rows === 1 ? '1 row' : `${rows} rows`}, apart from its other ${things}`;
+
 /** Names the numbers that look like codes and stand apart. It continues "column x ...". */
 export const missingCodeNotes = (
   { name, heading }: { readonly name: string; readonly heading: string },
-  numbers: readonly CountedNumber[],
+  numbers: readonly (CountedValue & CountedNumber)[],
 ): readonly Note[] => {
   const codes = codesAmong(numbers);
   if (codes.length === 0) return [];
@@ -63,7 +77,7 @@ export const missingCodeNotes = (
   return [
     noteOf(
       'missing-codes',
-      `has ${missing.join(' and ')} in ${rowsOf(codes) === 1 ? '1 row' : `${rowsOf(codes)} rows`}, apart from its other numbers; if that means "missing", give the mapping ${settingText(name, heading, { missing })}`,
+      `${codesText(missing, rowsOf(codes))}; if that means "missing", give the mapping ${settingText(name, heading, { missing })}`,
     ),
   ];
 };

@@ -1,6 +1,7 @@
 /** Recognizes a name that stands for nobody, such as the customer 0 of all guests' orders. */
+import { RECORD_CAP } from '@scs/protocol/plan';
 import { importNote, type ImportNote } from '../import-note.ts';
-import { ownerOnly } from '../progress.ts';
+import { ownerOnly, sentence } from '../progress.ts';
 import { rowsOf } from './profile.ts';
 import { toYamlFlow } from './settings.ts';
 
@@ -9,10 +10,9 @@ export interface CountedName {
   readonly rows: number;
 }
 
-/** Tills and shops write these for nobody. DuckDB reads this pattern too, and case is ignored. */
-export const PLACEHOLDER_NAME =
-  '^([0-]+(\\.0)?|-\\d{1,4}|9{4,}|(guest|gast|anon|anonymous|unknown|undefined|walk.?in|cash|no.?reply|no.?e?mail)(@.*)?|\\(not set\\))$';
-const USUAL = new RegExp(PLACEHOLDER_NAME, 'i');
+/** Tills and shops write these for nobody. */
+const USUAL =
+  /^([0-]+(\.0)?|-\d{1,4}|9{4,}|(guest|gast|anon|anonymous|unknown|undefined|walk.?in|cash|no.?reply|no.?e?mail)(@.*)?|\(not set\))$/i;
 /** A real person may have the id 0, so even a name that matches `USUAL` needs this many rows. */
 export const MIN_PLACEHOLDER_ROWS = 20;
 /**
@@ -25,6 +25,8 @@ const TIMES_THE_NEXT = { usual: 2, other: 10 };
  * likely a wholesale customer.
  */
 const MIN_SHARE = 0.05;
+/** Such a name refuses a file from this many rows on. With fewer, it may be one busy person in a small file. */
+const MIN_CROWD_ROWS = 1000;
 
 /** Tests only the last part of a combined key such as 2/0, which is customer 0 of shop 2. */
 const isUsual = ({ name }: CountedName): boolean => USUAL.test(name.split('/').at(-1)!);
@@ -35,9 +37,11 @@ const standsOut = ({ rows }: CountedName, other: CountedName | undefined, times:
  * Returns the usual placeholders that have far more rows than a person. `heaviest` has the names
  * with the most rows, in falling order.
  */
-export const usualPlaceholdersAmong = (heaviest: readonly CountedName[]): CountedName[] => {
-  const person = heaviest.findLast((one) => !isUsual(one));
-  return heaviest.filter((one) => isUsual(one) && standsOut(one, person, TIMES_THE_NEXT.usual));
+const usualPlaceholdersAmong = (heaviest: readonly CountedName[]): CountedName[] => {
+  const people = heaviest.filter((one) => !isUsual(one));
+  // Where ids count from 0, the oldest customer is often among the busiest.
+  const rivalOf = ({ name }: CountedName) => people.at(name === '0' ? 0 : -1);
+  return heaviest.filter((one) => isUsual(one) && standsOut(one, rivalOf(one), TIMES_THE_NEXT.usual));
 };
 
 /**
@@ -46,18 +50,41 @@ export const usualPlaceholdersAmong = (heaviest: readonly CountedName[]): Counte
  */
 export const placeholdersAmong = (heaviest: readonly CountedName[], total: number): CountedName[] => {
   const [first, second] = heaviest.filter((one) => !isUsual(one));
-  const isCrowd = first && second && first.rows >= MIN_SHARE * total && standsOut(first, second, TIMES_THE_NEXT.other);
-  return [...usualPlaceholdersAmong(heaviest), ...(isCrowd ? [first] : [])];
+  const isOutsized =
+    first && second && first.rows >= MIN_SHARE * total && standsOut(first, second, TIMES_THE_NEXT.other);
+  return [...usualPlaceholdersAmong(heaviest), ...(isOutsized ? [first] : [])];
 };
+
+const quoted = (crowds: readonly CountedName[], logged: string) => ({
+  text: crowds.map(({ name }) => JSON.stringify(name)).join(' or '),
+  logged,
+});
+const leavingOut = (column: string, crowds: readonly CountedName[]) =>
+  sentence`if that stands for nobody, as for guests, leave them out by the mapping where${ownerOnly(`: ${toYamlFlow([{ column, isNot: crowds.map(({ name }) => name) }])}`)}`;
+
+const isCrowd = (one: CountedName): boolean => isUsual(one) || one.rows >= MIN_CROWD_ROWS;
 
 export const placeholderNotes = (column: string, placeholders: readonly CountedName[]): ImportNote[] => {
   if (placeholders.length === 0) return [];
-  const names = placeholders.map(({ name }) => name);
-  const which = { text: names.map((name) => JSON.stringify(name)).join(' or '), logged: 'a placeholder' };
-  const setting = ownerOnly(`: ${toYamlFlow([{ column, isNot: names }])}`);
+  const note = importNote(placeholders.some(isCrowd) ? 'person-placeholder' : 'heavy-person', { column });
   return [
-    importNote('person-placeholder', {
-      column,
-    })`column ${column} has ${which} in ${rowsOf(placeholders)} rows, which count as one person's; if that stands for nobody, as for guests, leave them out by the mapping where${setting}`,
+    note`column ${column} has ${quoted(placeholders, 'a placeholder')} in ${rowsOf(placeholders)} rows, which count as one person's; ${leavingOut(column, placeholders)}`,
+  ];
+};
+
+/** Returns the notes that refuse a file. The names in `capped` have more records than the record cap. */
+export const crowdNotes = (
+  column: string,
+  heaviest: readonly CountedName[],
+  total: number,
+  capped: readonly CountedName[],
+): ImportNote[] => {
+  const isUncapped = ({ name }: CountedName): boolean => !capped.some((one) => one.name === name);
+  const notes = placeholderNotes(column, placeholdersAmong(heaviest, total).filter(isCrowd).filter(isUncapped));
+  if (capped.length === 0) return notes;
+  const note = importNote('beyond-record-cap', { column });
+  return [
+    ...notes,
+    note`in column ${column}, ${quoted(capped, 'one name')} has more than ${RECORD_CAP.toLocaleString('en')} records, so answers leave out all of them; ${leavingOut(column, capped)}`,
   ];
 };

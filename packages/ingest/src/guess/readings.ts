@@ -9,7 +9,8 @@ import { settingText, type MappingPreset, type Spelling } from './settings.ts';
 /** The conventions of a whole file. They decide where one column's cells allow two readings. */
 export interface Habits {
   readonly hasDecimalComma: boolean;
-  readonly isDayFirst: boolean;
+  /** Undefined if no date shows the order, or if the file has both. */
+  readonly isDayFirst: boolean | undefined;
   /** The file's mapping takes these for missing numbers and dates. */
   readonly markers: readonly string[];
 }
@@ -102,8 +103,8 @@ const BIRTH = /birth|born|dob|brth|bday|geb|naiss|nacim/i;
 
 const SURELY_DECIMAL_COMMA = /^('?-)?[\d.]+,\d\d?$/;
 const SURELY_DECIMAL_POINT = /^-?([\d,]+\.\d\d?|0\.\d+)$/;
-const SURELY_DAY_FIRST = /^(1[3-9]|[23]\d)[-/.]\d\d?[-/.]\d\d/;
-const SURELY_MONTH_FIRST = /^\d\d?[-/.](1[3-9]|[23]\d)[-/.]\d\d/;
+export const SURELY_DAY_FIRST = /^(1[3-9]|[23]\d)[-/.]\d\d?[-/.]\d\d/;
+export const SURELY_MONTH_FIRST = /^\d\d?[-/.](1[3-9]|[23]\d)[-/.]\d\d/;
 
 /**
  * Detects a file's decimal mark and order of day and month, from cells that allow only one reading,
@@ -118,7 +119,7 @@ export const habitsOf = (
   const has = (pattern: RegExp): boolean => cells.some((cell) => pattern.test(cell));
   return {
     hasDecimalComma: (delimiter === ';' || has(SURELY_DECIMAL_COMMA)) && !has(SURELY_DECIMAL_POINT),
-    isDayFirst: has(SURELY_DAY_FIRST) && !has(SURELY_MONTH_FIRST),
+    isDayFirst: has(SURELY_DAY_FIRST) === has(SURELY_MONTH_FIRST) ? undefined : has(SURELY_DAY_FIRST),
     markers: missing ?? [...MARKERS, ...DOUBTFUL_MARKERS],
   };
 };
@@ -240,7 +241,24 @@ const typedTimeReading = ({ cells, given }: WrittenColumn): Reading => {
 
 const dateParser = (dateFormat: string): CellParser => cellReader({ kind: 'date', dateFormat });
 
-/** Reads dates by the likeliest of the formats. Each other one that disagrees becomes a doubt. */
+export const swapsDayAndMonth = (format: string, other: string): boolean =>
+  format !== other && format.replace(/^(%[dm])(.)(%[dm])/, '$3$2$1') === other;
+
+/** It continues the sentence "column x ...". */
+export const dateOrderNote = ({ name, heading }: WrittenColumn, formats: readonly string[]): Note => {
+  const choices = formats
+    .toSorted()
+    .map(
+      (dateFormat) =>
+        `if the ${dateFormat.startsWith('%d') ? 'day' : 'month'} comes first, give the mapping ${settingText(name, heading, { dateFormat })}`,
+    );
+  return noteOf('date-order', `has no date that tells the day from the month; ${choices.join('; ')}`);
+};
+
+/**
+ * Reads dates by the likeliest of the formats. Each other one that disagrees becomes a doubt, which refuses the file
+ * unless another column shows the order of day and month.
+ */
 const formatReading = (column: WrittenColumn, formats: readonly string[]): Reading | undefined => {
   const dayFirst = column.habits.isDayFirst ? formats.find((format) => format.startsWith('%d')) : undefined;
   const dateFormat = dayFirst ?? formats[0];
@@ -253,8 +271,13 @@ const formatReading = (column: WrittenColumn, formats: readonly string[]): Readi
   for (const rival of formats.filter((format) => format !== dateFormat)) {
     const parseRival = dateParser(rival);
     const example = cells.find((cell) => parseRival(cell) !== parseChosen(cell));
-    if (example !== undefined)
-      doubts.push(twoReadingsNote(column, example, parseWithCentury(example), { dateFormat: rival }));
+    if (example === undefined) continue;
+    const isOpen = column.habits.isDayFirst === undefined && swapsDayAndMonth(dateFormat, rival);
+    doubts.push(
+      isOpen
+        ? dateOrderNote(column, [dateFormat, rival])
+        : twoReadingsNote(column, example, parseWithCentury(example), { dateFormat: rival }),
+    );
   }
   return {
     spelling: { dateFormat, ...century.spelling, ...markedReading(column).spelling },

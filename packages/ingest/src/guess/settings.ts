@@ -6,7 +6,9 @@ export type MappedAttribute = Mapping['attributes'][number];
 /** The settings that a mapping needs for one column. They are empty for the usual spelling. */
 export type Spelling = Partial<Omit<MappedAttribute, 'attribute' | 'column'>>;
 
-/** The later settings win. Conditions and the entries of different attributes add up. */
+const LISTS = ['accept', 'clampOutside', 'dropOutside'] as const;
+
+/** The later settings win. Conditions, lists of names and the entries of different attributes add up. */
 export const mergedSettings = (earlier: MappingPreset, later: MappingPreset): MappingPreset => {
   const attributes = [earlier, later].flatMap((settings) => settings.attributes ?? []);
   const computed = [earlier, later].flatMap((settings) => settings.computed ?? []);
@@ -14,6 +16,9 @@ export const mergedSettings = (earlier: MappingPreset, later: MappingPreset): Ma
     ...earlier,
     ...later,
     ...(earlier.csv && { csv: { ...earlier.csv, ...later.csv } }),
+    ...Object.fromEntries(
+      LISTS.flatMap((list) => (earlier[list] ? [[list, [...earlier[list], ...(later[list] ?? [])]]] : [])),
+    ),
     ...(earlier.where && { where: [...earlier.where, ...(later.where ?? [])] }),
     ...(earlier.computed && { computed: [...new Map(computed.map((one) => [one.column, one])).values()] }),
     ...(earlier.attributes && { attributes: [...new Map(attributes.map((one) => [one.attribute, one])).values()] }),

@@ -2,14 +2,13 @@
  * Stages a file's rows and checks every cell before anything in the Vault changes. Parquet is
  * reread as needed, which is cheaper than holding its rows in memory. Text is parsed once and kept.
  */
-import { quoteLiteral } from '@scs/protocol/core';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { Mapping } from '@scs/protocol/resources';
-import { absentNotes, columnNotes, deletionNote } from '../notes.ts';
+import { absentFields, absentNotes, columnNotes } from '../notes.ts';
 import { currencyColumns } from '../remarks.ts';
 import { describeExpected, formatColumnNames, matchColumns, unreadColumns } from '../fields.ts';
 import { ImportError } from '../import-error.ts';
 import { importNote, type ImportNote } from '../import-note.ts';
-import { isDeletionName } from '../column-names.ts';
 import type { Finding } from '../findings.ts';
 import type { RejectedRows } from '../check.ts';
 import type { Sql } from './database/sql.ts';
@@ -18,24 +17,25 @@ import { check, type CheckedRows } from './cells/checked.ts';
 import { inputOf, isKeptSql, tidyCell, withMarksOfFile, type FieldInput } from './cells/inputs.ts';
 import type { ExpectedField } from './columns.ts';
 import type { Computing } from './computed/columns.ts';
-import { findingsOf } from './findings.ts';
+import { deletedRowNotes } from './cells/deleted-rows.ts';
+import { fitValues, type FittedValues } from './findings.ts';
 import { assertNoSharedIdentifier, digestReaders, type IdentifierInput } from './identifiers.ts';
 import { countLocal, type LocalCount } from './local-counts.ts';
 import { assertNoLongTexts } from './rows/long-texts.ts';
+import type { OutsideRules } from './rows/listed-values.ts';
+import { missingCodesIn } from './rows/missing-codes.ts';
 import { partialKeyNotes } from './rows/merged-people.ts';
 import { withFormatErrors, type FileTable, type TableColumn } from './table.ts';
 
-export interface StagingRules extends Computing {
+export interface StagingRules extends Computing, OutsideRules, Pick<Mapping, 'accept'> {
   readonly expected: readonly ExpectedField[];
   /** The producer of all rows, if no column names one. */
   readonly producer?: string | undefined;
   /** Whether unread columns are ignored, counted (S3) or named in a note. */
   readonly others: 'ignore' | 'report' | 'note';
   readonly unmatched: 'refuse' | 'skip';
-  /**
-   * Skips the warnings about the file's values. It is set if the table's lists and ranges were
-   * inferred from this very file, because the inference has already reported its doubts.
-   */
+  readonly attributes?: Mapping['attributes'];
+  /** Set if the table's lists and ranges were inferred from this very file, so that its values fit them. */
   readonly skipsFindings?: boolean | undefined;
   readonly csv?: Mapping['csv'];
   readonly sheet?: Mapping['sheet'];
@@ -64,8 +64,12 @@ export interface StagedFile {
   /** The identifiers for which some cell has another digest in older stored records. See `formerColumn`. */
   readonly reread: readonly string[];
   readonly unread: readonly string[];
+  /** The fields of the table's columns that the file lacks. */
+  readonly absent: readonly ExpectedField[];
   readonly notes: readonly ImportNote[];
   readonly findings: readonly Finding[];
+  /** By attribute: the SQL by which its values were fitted to a list or a range. */
+  readonly fitted: FittedValues['fitted'];
   /** The producer of all rows, if no column names one. */
   readonly producer: string | undefined;
   readonly local: readonly LocalCount[];
@@ -98,15 +102,6 @@ const changeRulesOf = (expected: readonly ExpectedField[]): ChangeRules => ({
   handled: expected.filter(({ deleted, filter }) => deleted ?? filter).map(({ from }) => from),
 });
 
-const deletionNotes = (unread: readonly TableColumn[], expected: readonly ExpectedField[]): readonly ImportNote[] => {
-  const expectsAttributes = expected.some(({ of }) => of);
-  const mapsDeletions = expected.some(({ name }) => name === 'deleted');
-  if (!expectsAttributes || mapsDeletions) return [];
-  return unread
-    .filter(({ name }) => isDeletionName(name))
-    .map(({ name }) => importNote('deletions-unmapped', { column: name })`column ${name} ${deletionNote(name)}`);
-};
-
 interface ColumnUse {
   /** The file's column for each expected field, in the order of those fields. */
   readonly matched: readonly (TableColumn | undefined)[];
@@ -135,11 +130,13 @@ const mappingNotes = async (
   { matched, unread, hasAttributes }: ColumnUse,
 ): Promise<ImportNote[]> => {
   const { expected, others } = rules;
-  const notes = [...table.notes, ...absentNotes(expected, matched), ...columnNotes(expected, matched)];
+  const isOfUnreadIds = ({ code, about }: ImportNote): boolean =>
+    code === 'ids-cut' && unread.some(({ name }) => about.columns?.includes(name));
+  const ofFile = table.notes.filter((note) => !isOfUnreadIds(note));
+  const notes = [...ofFile, ...absentNotes(expected, matched), ...columnNotes(expected, matched)];
   for (const { name, expression } of unread)
     if (expression && hasAttributes)
       notes.push(importNote('computed-unread', { column: name })`computed column ${name} ${FILLS_NOTHING}`);
-  notes.push(...deletionNotes(unread, expected));
   if (hasAttributes) notes.push(...(await changeLogNotes(sql, table, changeRulesOf(expected))));
   if (others === 'note') notes.push(...unreadNotes(unread, rules));
   return notes;
@@ -182,9 +179,14 @@ const identifiersAmong = (inputs: readonly FieldInput[]): IdentifierInput[] =>
 const computedFields = ({ present }: ColumnUse): StagedFile['computed'] =>
   present.flatMap(({ field, column }) => (column.expression ? { field: field.name, sql: column.expression } : []));
 
-const stagedViewSql = ({ hidden, isWhole }: CheckedRows, producer: string | undefined): string => {
+const stagedViewSql = (
+  { hidden, isWhole }: CheckedRows,
+  producer: string | undefined,
+  fitted: FittedValues['fitted'] = new Map(),
+): string => {
+  const replaced = Array.from(fitted, ([name, value]) => `${value} AS ${quoteIdentifier(name)}`).join(', ');
   const producerColumn = producer === undefined ? '' : `, ${quoteLiteral(producer)} AS producer`;
-  return `CREATE OR REPLACE TEMP VIEW staged AS SELECT * EXCLUDE (${hidden.join(', ')}) ${producerColumn}
+  return `CREATE OR REPLACE TEMP VIEW staged AS SELECT * EXCLUDE (${hidden.join(', ')}) ${replaced && `REPLACE (${replaced})`} ${producerColumn}
     FROM checked ${isWhole ? '' : 'WHERE wrong IS NULL'}`;
 };
 
@@ -201,6 +203,22 @@ const lossesOf = ({ rejected, faults }: CheckedRows): RejectedRows[] =>
     };
   });
 
+/** Finds the codes for a missing value, and the values that don't fit their column. */
+const judgeValues = async (
+  sql: Sql,
+  { source }: FileTable,
+  rules: StagingRules,
+  inputs: readonly FieldInput[],
+  checked: CheckedRows,
+): Promise<FittedValues> => {
+  const search = { sql, source, entries: rules.attributes ?? [] };
+  const found = await missingCodesIn(search, inputs, checked.extents, checked.notes);
+  const codes = new Map(found.map(({ field, stored }) => [field, stored]));
+  const attributes = rules.skipsFindings ? [] : inputs.flatMap(({ field }) => field.of ?? []);
+  const values = await fitValues(sql, attributes, { ...checked, rules, codes });
+  return { ...values, notes: [...found.map(({ note }) => note), ...values.notes] };
+};
+
 /**
  * Creates the temporary view `staged` of the rows that map, and counts the others. Throws
  * ImportError if the columns do not match.
@@ -212,12 +230,19 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
     const fields = inputs.map(({ field }) => field);
     const digests = await digestReaders(sql, table.source, identifiersAmong(inputs));
     const notes = await mappingNotes(sql, table, rules, use);
+    const isKept = isKeptSql(filters);
+    if (use.hasAttributes && !fields.some(({ deleted }) => deleted)) {
+      const unfiltered = table.columns.filter(
+        (one) => !use.present.some(({ field, column }) => field.filter && column === one),
+      );
+      notes.push(...(await deletedRowNotes(sql, { ...table, columns: unfiltered }, isKept)));
+    }
 
     const checked = await check(sql, table, {
       expected: rules.expected,
       inputs,
-      isKept: isKeptSql(filters),
-      currencies: currencyColumns(fields, rules.skipsFindings ? use.unread : table.columns),
+      isKept,
+      currencies: currencyColumns(fields, use.unread),
       digests,
       failures: use.present.flatMap(({ field, column }) => (column.failed ? { field, failed: column.failed } : [])),
     });
@@ -226,8 +251,9 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
     await assertNoSharedIdentifier(sql, fields);
     await assertNoLongTexts(sql, fields);
 
-    if (!rules.skipsFindings) notes.push(...(await mergedPeopleNotes(sql, table, use)));
-    const attributes = fields.flatMap(({ of }) => of ?? []);
+    notes.push(...(await mergedPeopleNotes(sql, { ...table, source: `(FROM ${table.source} WHERE ${isKept})` }, use)));
+    const { findings, fitted, notes: valueNotes } = await judgeValues(sql, table, rules, inputs, checked);
+    if (fitted.size > 0) await sql.run(stagedViewSql(checked, producer, fitted));
     return {
       rows: (checked.valid?.['rows'] as bigint | undefined) ?? 0n,
       subjects: Math.max(1, Number(checked.valid?.['subjects'] ?? 1)),
@@ -237,8 +263,10 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
       losses: lossesOf(checked),
       reread: [...digests].flatMap(([name, { former }]) => (former ? [name] : [])),
       unread: use.unread.map(({ name }) => name),
-      notes: [...notes, ...checked.notes],
-      findings: rules.skipsFindings ? [] : await findingsOf(sql, attributes, checked.tooPrecise),
+      absent: absentFields(rules.expected, use.matched),
+      notes: [...notes, ...checked.notes, ...valueNotes],
+      findings,
+      fitted,
       producer,
       local: rules.others === 'report' ? await countLocal(sql, table.source, nonCanonicalColumns(table, use)) : [],
     };

@@ -168,7 +168,7 @@ const withLine = async (error: unknown, file: FileRows): Promise<unknown> => {
   if (!(error instanceof RowError)) return error;
   for await (const rows of file.batches()) {
     const found = rows.find(({ row }) => row === error.fault.row);
-    if (found) return new RowError(error.code, { ...error.fault, line: found.line });
+    if (found) return new RowError(error.code, { ...error.fault, line: found.line }).withCauses(error.causes);
   }
   return error;
 };

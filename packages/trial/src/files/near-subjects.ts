@@ -1,6 +1,6 @@
 /** Finds subjects that the tables of one Vault spell differently, so that their rows don't join. */
 import { noteOf, prefixedNote, quoteLiteral, type Note } from '@scs/protocol/core';
-import { nameFormNotes } from '@scs/ingest/staging';
+import { MIN_PAIRS, nameFormNotes } from '@scs/ingest/staging';
 import type { Scratch } from './scratch.ts';
 
 /** `tables` has the Parquet file of each table, with the subjects' names. */
@@ -21,7 +21,7 @@ export const nearSubjectNotes = async ({ sql }: Scratch, tables: Readonly<Record
   const [people, one, other] = Object.values(found).map(String);
   return [
     noteOf(
-      'similar-names',
+      Number(people) < MIN_PAIRS ? 'names-alike' : 'similar-names',
       `The names of ${people} ${people === '1' ? 'subject' : 'subjects'} differ only in zeros, letter case or a prefix, as ${one} and ${other}. Each counts as two people, whose rows don't join; export them alike.`,
     ),
   ];

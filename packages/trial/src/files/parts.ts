@@ -10,8 +10,10 @@ import {
   RowError,
   signedNameOf,
   type ImportNote,
+  type MappingPreset,
 } from '@scs/ingest';
 import { asText, withFormatErrors, type FileTable, type OpenTable } from '@scs/ingest/staging';
+import { withOverlapJudged, type CopiedPart } from './overlapping-parts.ts';
 import { inFile, type Scratch } from './scratch.ts';
 
 export interface OpenPart extends OpenTable {
@@ -26,12 +28,8 @@ interface MatchedColumn {
   readonly united: Column;
   readonly byPart: ReadonlyMap<OpenPart, Column>;
 }
-/** A part's rows in a Parquet file that has the columns of the whole table. */
-interface PartCopy {
+interface PartCopy extends CopiedPart {
   readonly part: OpenPart;
-  readonly pathSql: string;
-  readonly rowsBefore: number;
-  readonly rows: number;
 }
 
 const contentDigest = async ({ path, name }: OpenPart): Promise<string> => {
@@ -128,11 +126,16 @@ const locateInPart = async (error: unknown, copies: readonly PartCopy[]): Promis
   const { code, fault } = error;
   const copy = copies.find(({ rowsBefore, rows }) => rowsBefore < fault.row && fault.row <= rowsBefore + rows);
   if (!copy) return error;
-  return copy.part.located(new RowError(code, { ...fault, part: copy.part.name, row: fault.row - copy.rowsBefore }));
+  const inPart = new RowError(code, { ...fault, part: copy.part.name, row: fault.row - copy.rowsBefore });
+  return copy.part.located(inPart.withCauses(error.causes));
 };
 
 /** Returns one table with the rows of all parts, and closes the parts. Throws ScsError. */
-export const unitedParts = async (scratch: Scratch, given: readonly OpenPart[]): Promise<OpenTable> => {
+export const unitedParts = async (
+  scratch: Scratch,
+  given: readonly OpenPart[],
+  settings: MappingPreset = {},
+): Promise<OpenTable> => {
   const { parts, notes: duplicateNotes } = await withoutDuplicates(given);
   const columns = matchColumns(parts);
   const copies = await copyParts(scratch, parts, columns);
@@ -149,5 +152,6 @@ export const unitedParts = async (scratch: Scratch, given: readonly OpenPart[]):
       ...columns.flatMap((column) => absenceNotes(column, copies)),
     ],
   };
-  return { table, located: (error) => locateInPart(error, copies), close: () => Promise.resolve() };
+  const judged = await withOverlapJudged(scratch, table, copies, settings);
+  return { table: judged, located: (error) => locateInPart(error, copies), close: () => Promise.resolve() };
 };

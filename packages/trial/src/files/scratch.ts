@@ -6,7 +6,15 @@ import { join, resolve } from 'node:path';
 import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
 import { fileReadError } from '@scs/client/core';
 import { ScsError } from '@scs/client/errors';
-import { ConvertibleFileError, formatOfFile, ImportError, isEmptyFile, textRows, type FileColumn } from '@scs/ingest';
+import {
+  ConvertibleFileError,
+  formatOfFile,
+  ImportError,
+  ownersMessage,
+  isEmptyFile,
+  textRows,
+  type FileColumn,
+} from '@scs/ingest';
 import { openTable, sqlOn, type OpenTable, type Sql, type TableHost, type TableRequest } from '@scs/ingest/staging';
 import { privateFolder, type PrivateFolder } from './private-folder.ts';
 
@@ -20,7 +28,7 @@ export const inFile =
   (path: string) =>
   (cause: unknown): never => {
     if (cause instanceof ConvertibleFileError) throw new ScsError(cause.code, `${path}: ${cause.messageFor(path)}.`);
-    if (cause instanceof ImportError) throw new ScsError(cause.code, `${path}: ${cause.message}.`);
+    if (cause instanceof ImportError) throw new ScsError(cause.code, `${path}: ${ownersMessage(cause, '.')}`);
     throw fileReadError(cause, path, 'a file of records');
   };
 

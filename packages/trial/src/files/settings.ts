@@ -171,7 +171,7 @@ const openParts = async (
     parts.push({ ...file, path, name });
   }
   const widest = parts.reduce((a, b) => (b.table.columns.length > a.table.columns.length ? b : a));
-  return { ...(await unitedParts(scratch, parts)), path: folder, settings: widest.settings };
+  return { ...(await unitedParts(scratch, parts, widest.settings)), path: folder, settings: widest.settings };
 };
 
 /** Copies a database's table and opens the copy. Its types are declared, so text stays text. */

@@ -4,7 +4,10 @@ import type { TrialRecords } from '../records.ts';
 import type { MappedFile } from './import-file.ts';
 import type { OpenData } from './layout.ts';
 
-export interface Account extends Pick<TrialRecords, 'unnamed' | 'reserved' | 'sites' | 'beyondCatalogue'> {
+export interface Account extends Pick<
+  TrialRecords,
+  'isInferred' | 'unnamed' | 'reserved' | 'sites' | 'beyondCatalogue'
+> {
   /** The tables that the statement does not need. */
   readonly unneeded: readonly string[];
   /** The paths of the files that hold no records, such as a README. */
@@ -45,6 +48,7 @@ export const accountOf = (
   const skipped = unread.filter(({ reason }) => reason).map(({ path }) => path);
   const sheets = files.flatMap(({ file }) => file.table.notes.flatMap((note) => note.sheets ?? []));
   return {
+    isInferred,
     sites: given,
     unneeded,
     documents: documentsOf({ sites }),

@@ -3,7 +3,7 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import { prefixedNote, type Note } from '@scs/protocol/core';
 import { tablesOf, type Table } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/errors';
-import { importAttributesOf, sqlNameOf } from '@scs/ingest';
+import { importAttributesOf, isCause, sqlNameOf } from '@scs/ingest';
 import { proposeMapping } from '@scs/ingest/staging';
 import { layoutNotes } from '../names/headings.ts';
 import type { MappedFile } from './import-file.ts';
@@ -89,6 +89,7 @@ export const describedFile = async (
     file,
     domain,
     mapping: settings.key === undefined ? withoutKey : mapping,
+    causes: questions.filter(isCause),
     notes: questions.filter(({ about }) => about.columns).map((question) => prefixedNote(`${file.path}: `, question)),
   };
 };

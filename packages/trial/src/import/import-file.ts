@@ -10,15 +10,18 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
 import { formatNumber } from '@scs/client/sql';
 import {
-  assertLossesAllowed,
+  refusalForLosses,
   describeLoss,
   findingLine,
   importAttributesOf,
   ImportError,
+  hasOneRowPerSubject,
+  passGate,
   RowError,
   secondRowFault,
   sharedKeyFault,
   tableFieldsOf,
+  withFurtherCauses,
 } from '@scs/ingest';
 import {
   nameFormNotes,
@@ -28,7 +31,7 @@ import {
   secondRowIn,
   sqlType,
   stage,
-  stagedPlaceholderNotes,
+  stagedCrowdNotes,
   stagedRowsSql,
   unstage,
   withFormatErrors,
@@ -47,6 +50,8 @@ export interface MappedFile {
   readonly mapping: Mapping;
   /** Set if inference has already said which columns have unlisted or rounded values. */
   readonly isNoted?: boolean;
+  /** The guesses that its mapping must not rest on. They refuse the file. */
+  readonly causes: readonly Note[];
 }
 
 export interface ImportedFile extends WrittenRecords {
@@ -60,6 +65,8 @@ interface Importing {
   readonly needsOneRow: boolean;
   /** Whether it is its Vault's only table. The names of several tables are compared later. */
   readonly isStandalone: boolean;
+  /** Whether the statement deals with a doubt itself, as `WHERE NOT is_deleted` does. */
+  readonly isHeeded: (note: Note) => boolean;
   readonly write: (scratch: Scratch, select: string) => Promise<WrittenRecords>;
 }
 
@@ -98,7 +105,7 @@ const keptRecords = async ({ sql }: Scratch, staged: StagedFile, mapping: Mappin
   return recordsSql(rows, mapping);
 };
 
-/** Checks every cell. Throws ImportError if it loses rows that the mapping does not let it skip. */
+/** Checks every cell. */
 const stageRows = async (
   { sql }: Scratch,
   table: FileTable,
@@ -114,7 +121,6 @@ const stageRows = async (
     ({ column, reason }) => column === person?.from && reason === 'Missing' && staged.rows > 0n,
   );
   const faulty = staged.losses.filter((loss) => !unnamed.includes(loss));
-  assertLossesAllowed(faulty, Number(staged.rows), mapping.unmatched);
   return { staged, losses: { unnamed, faulty } };
 };
 
@@ -135,15 +141,14 @@ const stagingNotes = ({ notes, findings }: StagedFile, { unnamed, faulty }: Loss
   ...findings.map((finding) => noteOf('values-changed', findingLine(finding), { columns: [finding.column] })),
 ];
 
-const stageAndWrite = async (
+/** Throws ImportError. */
+const writeRecords = async (
   scratch: Scratch,
-  table: FileTable,
-  mapped: MappedFile,
-  { catalogue, needsOneRow, isStandalone, write }: Importing,
-): Promise<ImportedFile> => {
+  staged: StagedFile,
+  { file: { table }, domain, mapping }: MappedFile,
+  { catalogue, needsOneRow, write }: Importing,
+): Promise<Omit<ImportedFile, 'notes'>> => {
   const { sql } = scratch;
-  const { domain, mapping } = mapped;
-  const { staged, losses } = await stageRows(scratch, table, mapped, catalogue);
   const records = await keptRecords(scratch, staged, mapping);
   const rows = Number(mapping.key === undefined ? staged.rows : await sql.countRows(records));
   if (rows === 0)
@@ -155,13 +160,36 @@ const stageAndWrite = async (
     const secondRow = await secondRowIn(sql, records);
     if (secondRow !== undefined) throw new RowError('KeyNotUnique', secondRowFault(mapping.subject, secondRow));
   }
-  const limitNotes = await rowLimitNotes(sql, catalogue, domain, `read_parquet(${quoteLiteral(written.path)})`);
-  const nameNotes = [
-    ...(mapped.isNoted ? [] : await stagedPlaceholderNotes(sql, staged)),
+  return { ...written, rows };
+};
+
+const stageAndWrite = async (
+  scratch: Scratch,
+  table: FileTable,
+  mapped: MappedFile,
+  importing: Importing,
+): Promise<ImportedFile> => {
+  const { sql } = scratch;
+  const { domain, mapping, causes } = mapped;
+  const { catalogue, isStandalone, isHeeded } = importing;
+  const { staged, losses } = await stageRows(scratch, table, mapped, catalogue);
+  const notes = [
+    ...causes,
+    ...stagingNotes(staged, losses),
+    ...(hasOneRowPerSubject(catalogue, domain) ? [] : await stagedCrowdNotes(sql, staged)),
     ...(isStandalone ? await nameFormNotes(sql, '(SELECT DISTINCT subject AS name FROM staged)') : []),
-  ];
-  await unstage(sql);
-  return { ...written, rows, notes: [...stagingNotes(staged, losses), ...nameNotes, ...limitNotes] };
+  ].filter((note) => !isHeeded(note));
+  try {
+    const refusal = refusalForLosses(losses.faulty, Number(staged.rows), mapping.unmatched);
+    if (refusal) throw refusal;
+    const written = await writeRecords(scratch, staged, mapped, importing);
+    const passed = passGate(notes, mapping);
+    const limitNotes = await rowLimitNotes(sql, catalogue, domain, `read_parquet(${quoteLiteral(written.path)})`);
+    await unstage(sql);
+    return { ...written, notes: [...passed, ...limitNotes] };
+  } catch (cause) {
+    throw withFurtherCauses(cause, notes, mapping);
+  }
 };
 
 /**
@@ -177,7 +205,7 @@ const importUnnumberedFirst = async (
   try {
     return await stageAndWrite(scratch, { ...table, number: '0::BIGINT' }, mapped, importing);
   } catch (cause) {
-    if (!(cause instanceof ImportError)) throw cause;
+    if (!(cause instanceof ImportError) || cause.code === 'FileInDoubt') throw cause;
     return stageAndWrite(scratch, table, mapped, importing);
   }
 };

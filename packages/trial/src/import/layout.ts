@@ -1,7 +1,7 @@
 /** Decides which files are one Vault, and which of them hold the same table. */
-import { distinctNotes, prefixedNote, type Note } from '@scs/protocol/core';
+import { distinctNotes, prefixedNote, type Note, type NoteCode } from '@scs/protocol/core';
 import { sqlNameOf } from '@scs/ingest';
-import { changeLogNotes, exportNotes, withFormatErrors, withSettings } from '@scs/ingest/staging';
+import { changeLogNotes, withExportNotes, withFormatErrors, withSettings } from '@scs/ingest/staging';
 import { isDatabaseUrl } from '../postgres/address.ts';
 import { openDatabase } from '../postgres/database.ts';
 import type { TablePlace } from '../files/discovery.ts';
@@ -39,6 +39,18 @@ interface DataOptions extends ReadOptions {
 }
 type VaultTable = TablePlace & Pick<DataFile, 'vault' | 'isAlone' | 'isOnly'>;
 
+/** Adds to a file's notes those on what an exporting tool did. */
+export const withOwnExportNotes = async <F extends OpenFile>(
+  scratch: Scratch,
+  file: F,
+  { subject }: Pick<DataOptions, 'subject'>,
+): Promise<F> => {
+  const person = file.settings.subject ?? subject?.split('.').at(-1) ?? 'subject';
+  return { ...file, table: await withExportNotes(scratch, file.table, { ...file.settings, subject: person }) };
+};
+
+const ABOUT_EXPORT = new Set<NoteCode>(['rows-copied', 'old-versions', 'ids-cut', 'may-be-dates', 'durations-as-text']);
+
 /**
  * Returns notes on the files' layout, and on what an exporting tool did. An import gives these too,
  * but a proposal imports nothing, and inference may fail before the import.
@@ -46,20 +58,14 @@ type VaultTable = TablePlace & Pick<DataFile, 'vault' | 'isAlone' | 'isOnly'>;
 export const fileNotes = async (
   { sql }: Scratch,
   files: readonly (OpenFile & Pick<TablePlace, 'parts'>)[],
-  { subject, mentions }: Pick<DataOptions, 'subject' | 'mentions'>,
 ): Promise<Note[]> => {
-  // A statement that names the mark of current versions chooses among the versions itself.
-  const isUnheeded = ({ code, about: { columns = [] } }: Note): boolean =>
-    code !== 'old-versions' || !columns.some((column) => mentions?.names(sqlNameOf(column)));
   const notes: Note[] = [];
   for (const { path, table, settings, parts } of files) {
     const handled = [settings.deleted ?? [], settings.where ?? []].flat().map(({ column }) => column);
     const rules = { handled, hasKey: settings.key !== undefined };
     const changeNotes = await withFormatErrors(table, () => changeLogNotes(sql, table, rules)).catch(inFile(path));
-    const layoutNotes = parts ? table.notes : table.notes.filter(({ code }) => code === 'sheets-unread');
-    const person = settings.subject ?? subject?.split('.').at(-1) ?? 'subject';
-    const ofExport = (await exportNotes(sql, table, { ...settings, subject: person })).filter(isUnheeded);
-    for (const note of [...layoutNotes, ...changeNotes, ...ofExport]) notes.push(prefixedNote(`${path}: `, note));
+    const ownNotes = table.notes.filter(({ code }) => parts ?? (code === 'sheets-unread' || ABOUT_EXPORT.has(code)));
+    for (const note of [...ownNotes, ...changeNotes]) notes.push(prefixedNote(`${path}: `, note));
   }
   return notes;
 };
@@ -115,12 +121,14 @@ export const openData = async (scratch: Scratch, paths: readonly string[], optio
     .filter(({ table }) => places.some(({ path }) => path === table.path));
   const mappings = [...compositeKeys.map(wholeKeyMapping), ...(options.mappings ?? [])];
   const opened = await openFiles(scratch, places, { ...options, mappings });
-  const files = opened.map((file, i) => ({ ...file, ...places[i]! }));
+  const files: DataFile[] = [];
+  for (const [i, file] of opened.entries())
+    files.push(await withOwnExportNotes(scratch, { ...file, ...places[i]! }, options));
 
   const notes = [
     ...siteNotes(sites, mentions),
     ...distinctNotes(compositeKeys.map(wholeKeyNote)),
-    ...(await fileNotes(scratch, files, options)),
+    ...(await fileNotes(scratch, files)),
   ];
   return { files, sites, notes };
 };

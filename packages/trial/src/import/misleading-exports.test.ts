@@ -84,7 +84,7 @@ const CASES: readonly Case[] = [
     { subject: 'patients.patient_id' },
   ],
   ['a table of names only', BARE, 'SELECT count(*) FROM patients LEFT JOIN visits USING (patient_id)', 450, NOTHING],
-  ['a file of changes', CHANGES, VISITS, 500, /Op seems to mark changes, and its 50 updates and 50 deletions/],
+  ['a file of changes', CHANGES, VISITS, undefined, /Op seems to mark changes, and its 50 updates and 50 deletions/],
 ];
 const FURTHER_CASES: readonly Case[] = [
   [

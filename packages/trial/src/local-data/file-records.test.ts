@@ -100,7 +100,7 @@ test('every file of a folder is accounted for', async () => {
       note('table-left-out', 'other', { table: 'other' }),
       note('rows-without-person', '1 of the rows find no person in sale', { table: 'item', sites: ['a/main'] }),
       note(
-        'similar-names',
+        'names-alike',
         'names of 1 subject differ only in zeros, letter case or a prefix, as p07 in item and p7 in sale',
       ),
       note('low-match-rate', '3 of 4'),

@@ -11,6 +11,7 @@
 import { tryChanges, type Catalogue } from '@scs/protocol/catalogue';
 import { distinctNotes, mention, msg, noteOf, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
+import { isCause } from '@scs/ingest';
 import type { InferredTable } from '../infer/index.ts';
 import { inferDatabase, type InferredDatabase } from '../links/index.ts';
 import { declaredMatchRates } from '../links/match-rates.ts';
@@ -78,9 +79,17 @@ const withCatalogue = ({ tables: inferred, notes, ...found }: InferredDatabase):
     unneededColumns: inferred.flatMap(({ unneeded }) => unneeded),
     catalogue,
     rare: new Map(inferred.map(({ definition, rare }) => [definition.name, rare])),
-    files: inferred.flatMap(({ definition, mappings, files }) =>
-      mappings.map((mapping, f) => ({ file: files[f]!, domain: definition.name, mapping, isNoted: true })),
-    ),
+    files: inferred.flatMap(({ definition, mappings, files, notes: ofTable }) => {
+      // Staging finds the other causes itself.
+      const causes = ofTable.filter(({ code }) => code === 'date-order');
+      return mappings.map((mapping, f) => ({
+        file: files[f]!,
+        domain: definition.name,
+        mapping,
+        isNoted: true,
+        causes,
+      }));
+    }),
     notes: [...inferred.flatMap((table) => table.notes), ...notes],
   };
 };
@@ -129,10 +138,11 @@ const withTrueRows = (catalogue: Catalogue, files: readonly ReadFile[]): Catalog
 const importVaults = async (
   scratch: Scratch,
   loaded: MappedFiles,
-  options: FileOptions,
+  options: FileOptions & { readonly mentions: Mentions },
   closing: DisposableStack,
 ): Promise<ImportedVault[]> => {
-  const context = { scratch, catalogue: loaded.catalogue, isInferred: !options.catalogue, closing };
+  const { mentions } = options;
+  const context = { scratch, catalogue: loaded.catalogue, isInferred: !options.catalogue, mentions, closing };
   const vaults: ImportedVault[] = [];
   for (const [vault, files] of Map.groupBy(loaded.files, ({ file }) => file.vault)) {
     const imported = await importVault(vault, files, context);
@@ -147,10 +157,14 @@ export const recordsFor = async (mentions: Mentions, options: FileOptions): Prom
   using closing = new DisposableStack();
   const scratch = closing.use(await Scratch.open(options.signal));
   const data = await openData(scratch, options.data, { ...options, mentions, connections: closing });
-  const explained = (cause: unknown): Promise<never> => Promise.reject(withNotes(cause, data.notes));
-  const loaded = await mappedFiles(scratch, data, mentions, options).catch(explained);
-  const sides = await identifierSides(scratch.sql, loaded.catalogue, loaded.files).catch(explained);
-  const imported = await importVaults(scratch, loaded, options, closing).catch(explained);
+  const explainedBy = (notes: readonly Note[]) => (cause: unknown) => Promise.reject(withNotes(cause, notes));
+  const loaded = await mappedFiles(scratch, data, mentions, options).catch(explainedBy(data.notes));
+  const sides = await identifierSides(scratch.sql, loaded.catalogue, loaded.files).catch(explainedBy(data.notes));
+  // From here on the gate has judged the causes: it lists them in a refusal, or the mapping accepts them.
+  const withoutCauses = (notes: readonly Note[]): Note[] => notes.filter((note) => !isCause(note));
+  const imported = await importVaults(scratch, loaded, { ...options, mentions }, closing).catch(
+    explainedBy(withoutCauses(data.notes)),
+  );
 
   const files = imported.flatMap((vault) => vault.files);
   const stored = imported.flatMap((vault) => vault.stored);
@@ -171,7 +185,7 @@ export const recordsFor = async (mentions: Mentions, options: FileOptions): Prom
     isDummy: false,
     files,
     rates: declared?.rates ?? loaded.rates ?? [],
-    notes: distinctNotes([...data.notes, ...loaded.notes, ...notes, ...(declared?.notes ?? [])]),
+    notes: distinctNotes([...withoutCauses([...data.notes, ...loaded.notes]), ...notes, ...(declared?.notes ?? [])]),
     snapshots,
     stored,
     vaults: () => vaults,

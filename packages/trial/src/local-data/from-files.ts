@@ -1,7 +1,7 @@
 /** Opens files, describes their table, and closes them. */
 import { noteOf } from '@scs/protocol/core';
 import { documentsOf, sentence } from '../import/account.ts';
-import { byTable, fileNotes, openData } from '../import/layout.ts';
+import { byTable, fileNotes, openData, withOwnExportNotes } from '../import/layout.ts';
 import { Scratch } from '../files/scratch.ts';
 import { openFiles, type ReadOptions } from '../files/settings.ts';
 import { withNotes } from '../files/sites.ts';
@@ -18,7 +18,9 @@ export const inferFromFiles = async (
   using scratch = await Scratch.open(options.signal);
   const files = await openFiles(scratch, paths, options);
   if (files.length === 0) return [];
-  const notes = await fileNotes(scratch, files, options);
+  const noted = [];
+  for (const file of files) noted.push(await withOwnExportNotes(scratch, file, options));
+  const notes = await fileNotes(scratch, noted);
   const tables = await inferTables(scratch.sql, [{ name, files }], options);
   return tables.map((table) => ({ ...table, notes: [...notes, ...table.notes] }));
 };

@@ -1,14 +1,15 @@
 /** Imports the files of one Vault of a trial, and opens the snapshot on which plans run. */
 import { storedTables, type Catalogue, type StoredTable as TableSchema } from '@scs/protocol/catalogue';
-import { ifSettable, mention, msg, noteOf, prefixedNote, type Note } from '@scs/protocol/core';
+import { ifSettable, mention, msg, noteOf, prefixedNote, type Note, type NoteCode } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
 import { formatNumber } from '@scs/client/sql';
 import { allRowsSql } from '@scs/executor';
-import { hasOneRowPerSubject } from '@scs/ingest';
+import { hasOneRowPerSubject, passGate, sqlNameOf } from '@scs/ingest';
 import { nearSubjectNotes } from '../files/near-subjects.ts';
-import type { Scratch } from '../files/scratch.ts';
+import { inFile, type Scratch } from '../files/scratch.ts';
 import { openSnapshot, tableWriter, writeRowForEach, writeSnapshot, type WrittenRecords } from '../files/snapshot.ts';
 import { importFile, type ImportedFile, type MappedFile } from '../import/import-file.ts';
+import type { Mentions } from '../names/mentions.ts';
 import { planSnapshots } from '../links/snapshots.ts';
 import type { StoredTable, TrialSnapshot, TrialVault } from '../records.ts';
 
@@ -37,6 +38,7 @@ interface ImportContext {
    * if the user's own catalogue demands it.
    */
   readonly isInferred: boolean;
+  readonly mentions: Mentions;
   /** The snapshot ends with this stack. */
   readonly closing: DisposableStack;
 }
@@ -62,10 +64,15 @@ const checkOneFilePerTable = (files: readonly MappedFile[]): void => {
 const pathsOf = (tables: readonly ImportedTable[]): Record<string, string> =>
   Object.fromEntries(tables.map(({ domain, records }) => [domain, records.path]));
 
+const ABOUT_A_MARK = new Set<NoteCode>(['old-versions', 'deletions-unmapped', 'change-log']);
+/** A statement that names the mark of current or deleted rows chooses among the rows itself. */
+const isHeeded = ({ code, about: { columns = [] } }: Note, mentions: Mentions): boolean =>
+  ABOUT_A_MARK.has(code) && columns.some((column) => mentions.names(sqlNameOf(column)));
+
 /** Imports each table after the one in which its rows find their person. */
 const importTables = async (
   files: readonly MappedFile[],
-  { scratch, catalogue, isInferred }: ImportContext,
+  { scratch, catalogue, isInferred, mentions }: ImportContext,
 ): Promise<ImportedTable[]> => {
   const tables: ImportedTable[] = [];
   for (const schema of storedTables(catalogue)) {
@@ -79,6 +86,7 @@ const importTables = async (
       catalogue,
       needsOneRow: hasOneRow && !isInferred,
       isStandalone,
+      isHeeded: (note) => isHeeded(note, mentions),
       write,
     });
     tables.push({ ...mapped, schema, records, isStandalone });
@@ -117,10 +125,14 @@ const openStandalone = async (records: WrittenRecords, { scratch, closing }: Imp
 });
 
 const openLinked = async (
-  paths: Record<string, string>,
+  tables: readonly ImportedTable[],
   { scratch, catalogue, closing }: ImportContext,
 ): Promise<OpenVault> => {
-  const notes = await nearSubjectNotes(scratch, paths);
+  const paths = pathsOf(tables);
+  const accept = tables.flatMap(({ mapping }) => mapping.accept ?? []);
+  const notes = await nearSubjectNotes(scratch, paths)
+    .then((found) => passGate(found, { accept }))
+    .catch(inFile(tables.map(({ file }) => file.path).join(' and ')));
   const snapshot = planSnapshots(scratch, catalogue, paths, closing);
   const subjects = `(SELECT DISTINCT subject FROM (${allRowsSql(paths)}) WHERE subject IS NOT NULL)`;
   return { snapshot, people: Number(await scratch.sql.countRows(subjects)), notes };
@@ -138,7 +150,7 @@ export const importVault = async (
   const standalone = tables.find(({ isStandalone }) => isStandalone);
   const { snapshot, people, notes } = standalone
     ? await openStandalone(standalone.records, context)
-    : await openLinked(paths, context);
+    : await openLinked(tables, context);
   return {
     vault,
     tables: Object.keys(paths),

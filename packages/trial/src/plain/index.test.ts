@@ -45,7 +45,8 @@ for (const site of data) {
   const rows = Array.from({ length: 600 }, (_, i) => sale(i));
   writeFileSync(join(site, 'sale.csv'), ['subject,kind,units,price,product,receipt,day,paid,sent', ...rows].join('\n'));
 }
-const records = await fileRecords({ data, catalogue: withTableFile(TABLE, 'sale.yaml', 'CatalogueInvalid') });
+const mappings = [{ settings: { clampOutside: ['units'], dropOutside: ['kind'] } }];
+const records = await fileRecords({ data, mappings, catalogue: withTableFile(TABLE, 'sale.yaml', 'CatalogueInvalid') });
 const trial = new Trial(records);
 afterAll(() => {
   records[Symbol.dispose]();

@@ -1,4 +1,4 @@
-/** Guesses by their names which columns hold money. Only warnings depend on it. */
+/** Guesses by their names which columns hold money. Only doubts about a file or an answer depend on it. */
 
 const CURRENCY_NAME =
   /^(.*currency|(.*[_.])?(ccy|curr|währung|waehrung|wahrung|devise|moneda|moeda|valuta))(_?iso)?(_?(code|cd|id))?$/;

@@ -223,6 +223,7 @@ export type ErrorCode =
   | 'FeeAboveMaximum'
   | 'FileChanged'
   | 'FileExists'
+  | 'FileInDoubt'
   | 'FileMissing'
   | 'FileTooLarge'
   | 'FileUnreadable'

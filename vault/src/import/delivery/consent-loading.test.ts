@@ -20,6 +20,8 @@ const FILE: Omit<StagedFile, 'rows'> = {
   unread: [],
   notes: [],
   findings: [],
+  absent: [],
+  fitted: new Map(),
   producer: undefined,
   local: [],
 };

@@ -235,7 +235,7 @@ test.each([
 );
 
 test("a table's rows that repeat a key may be deletes, and a note says so", async () => {
-  const { notes } = await bring('ann tea r1 03-01 I; ann tea r1 03-01 D', REPLACING, { isUnordered: true });
+  const { notes } = await bring('ann tea r1 03-01 I; ann tea r1 03-01 X', REPLACING, { isUnordered: true });
   expect(notes).toContainEqual(expect.stringContaining('name its deletes in mapping.deleted'));
 });
 
@@ -243,7 +243,7 @@ test("so may a table's new row that repeats a record, but not a row that is read
   await bring('ann tea r1 03-01 I', REPLACING, { isUnordered: true });
   const again = await bring('ann tea r1 03-01 U', REPLACING, { isUnordered: true });
   expect(again.notes.join()).not.toContain('mapping.deleted');
-  const { notes } = await bring('ann tea r1 03-01 D', REPLACING, { isUnordered: true, isAppended: true });
+  const { notes } = await bring('ann tea r1 03-01 X', REPLACING, { isUnordered: true, isAppended: true });
   expect(notes).toContainEqual(expect.stringContaining('name its deletes in mapping.deleted'));
 });
 

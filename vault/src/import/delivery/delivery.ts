@@ -21,8 +21,6 @@ export interface Delivery {
   readonly isUnordered?: boolean | undefined;
   /** The rows are new in their table, so none of them was read before. */
   readonly isAppended?: boolean | undefined;
-  /** The file is all that its source holds, and the result counts the records that it lacks. */
-  readonly countsGone?: boolean | undefined;
   /** The file has all rows of a table, whether or not it replaces anything. */
   readonly isComplete?: boolean | undefined;
   /** Another read has just brought the source's new rows, so these have probably come before. */
@@ -67,11 +65,11 @@ export interface ImportResult {
   readonly replaced: bigint;
   /** The number of records that rows of the file deleted. */
   readonly deleted: bigint;
-  /** The number of the source's records that have no row, if `countsGone` asked for it. */
-  readonly gone?: bigint;
   readonly unmatched: readonly UnmatchedCount[];
   /** The texts of the import's notes, as its report keeps them. */
   readonly notes: readonly string[];
+  /** Says, without counts, that a later file may be refused. */
+  readonly warning?: string;
   /** They quote the file, so only its owner may see them. */
   readonly findings?: readonly Finding[];
 }

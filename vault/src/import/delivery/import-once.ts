@@ -5,11 +5,14 @@
 import { distinctNotes, textsOf } from '@scs/protocol/core';
 import {
   findingLine,
+  isCause,
   LOGGED,
+  passGate,
   refusalForLosses,
   saySentence,
   sentence,
-  type ImportError,
+  withFurtherCauses,
+  ImportError,
   type ImportNote,
 } from '@scs/ingest';
 import {
@@ -210,13 +213,15 @@ const reportImport = async (
   const { sql, id, seen, staged } = step;
   const { kind, reading, supersedes } = request;
   const { journaled: _journaled, source: _source, days, ...counts } = loaded;
-  const notes = distinctNotes([...(request.notes ?? []), ...staged.notes, ...loaded.notes]);
+  const { notes } = loaded;
   const { findings } = staged;
+  const warning = notes.find(({ code }) => code === 'size-band-nearly-full')?.logged;
   const result: ImportResult = {
     ...counts,
     fresh: true,
     unmatched: [...lostRowsOf(staged), ...loaded.unmatched],
     notes: textsOf(notes),
+    ...(warning !== undefined && { warning }),
     ...(findings.length > 0 && { findings }),
   };
   const read = rowsRead(staged);
@@ -227,6 +232,23 @@ const reportImport = async (
     result,
   );
   return { result, notes };
+};
+
+/** Ends the transaction of a rehearsal. The store would take any other kind of error for its own failure. */
+class Rehearsed extends ImportError {}
+
+/**
+ * Loads the rows, and passes a file of records through the gate with all its notes. Some need the stored rows, so a
+ * refusal rolls those back. Throws ImportError.
+ */
+const loadThroughGate = async (attempt: Attempt, step: ImportStep, ofFile: readonly ImportNote[]): Promise<Loaded> => {
+  const { kind, domain, rules } = attempt.request;
+  const loaded = await loadUnchanged(attempt, step);
+  const notes = distinctNotes([...ofFile, ...loaded.notes]);
+  if (kind === 'consents' || !notes.some(isCause)) return { ...loaded, notes };
+  // A file that a restore has lost was admitted once, and the Vault answers nothing on its table until it is back.
+  const isLost = (await missingImports(step.sql, [domain])).some(({ digest }) => digest === step.seen.digest);
+  return { ...loaded, notes: isLost ? notes.filter((note) => !isCause(note)) : passGate(notes, rules) };
 };
 
 /** Stages and checks the file's rows, and then stores, journals and reports them. */
@@ -248,11 +270,17 @@ const importInTransaction = async (sql: Sql, table: FileTable, attempt: Attempt)
   const staged = await withFormatErrors(file, () => identifyStaged(sql, checked, subjectKey));
   const step = { sql, id: await nextImportId(sql), seen, staged, subjectKey, progress };
   const refusal = ragged.firstFault ?? refusalForLosses(staged.losses, Number(staged.rows), rules.unmatched);
-  if (refusal) return refuse(attempt, step, refusal);
+  const ofFile = [...(request.notes ?? []), ...staged.notes];
+  const withAllCauses = <E>(error: E): E =>
+    request.kind === 'records' ? withFurtherCauses(error, ofFile, rules) : error;
+  if (refusal) return refuse(attempt, step, withAllCauses(refusal));
   await commit?.(sql);
 
   progress(`${STORING} ${staged.rows} rows`, { logged: `${STORING} rows`, step: 2 });
-  const loaded = await loadUnchanged(attempt, step);
+  const loaded = await loadThroughGate(attempt, step, ofFile).catch((error: unknown) =>
+    Promise.reject(withAllCauses(error)),
+  );
+  if (request.isRehearsal) throw new Rehearsed('FileInDoubt', 'the import was only rehearsed');
   const delivery = deliveryOf(request, loaded, returning);
   await journalImport(step, request, loaded, delivery);
   const accepted = await reportImport(step, request, loaded, delivery);
@@ -289,6 +317,11 @@ const skipFile = async (
   return { result: isTakenBack ? { ...NOTHING, takenBack: true } : NOTHING, notes: [] };
 };
 
+const unlessRehearsed = (error: unknown): Accepted => {
+  if (error instanceof Rehearsed) return { result: NOTHING, notes: [] };
+  throw error;
+};
+
 /** Imports a file, unless it was imported before. Throws ImportError. */
 export const importOnce = async (
   store: VaultStore,
@@ -306,7 +339,9 @@ export const importOnce = async (
   const status = await store.database.read((sql) => fileStatusOf(sql, request, seen));
   const { result, notes } =
     status === 'new'
-      ? await storeFile(store, { request, seen, subjectKey, progress, ensureSame, ragged: new RaggedRows() })
+      ? await storeFile(store, { request, seen, subjectKey, progress, ensureSame, ragged: new RaggedRows() }).catch(
+          unlessRehearsed,
+        )
       : await skipFile(store, request, status === 'taken back');
 
   if (status === 'done' && rules.sheet !== undefined)

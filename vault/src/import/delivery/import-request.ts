@@ -50,6 +50,8 @@ export interface ImportRequest extends Pick<Delivery, 'commit' | 'alongside' | '
   readonly supersedes?: Supersedes | undefined;
   /** Receives the lines that quote values of the file. */
   readonly tellOwner?: Progress | undefined;
+  /** Goes as far as the gate, and then rolls back. */
+  readonly isRehearsal?: boolean | undefined;
   readonly stage: (sql: Sql, table: FileTable) => Promise<StagedFile>;
   readonly shapeOf?: (staged: StagedFile) => ImportShape;
   readonly load: (step: ImportStep) => Promise<Loaded>;

@@ -4,9 +4,11 @@
  * are compared only within one subject (S8, B7). Otherwise one person could change who else is
  * counted, and the noise covers only one person.
  */
+import { quoteIdentifier } from '@scs/protocol/core';
 import type { Mapping } from '@scs/protocol/resources';
 import type { ImportNote } from '@scs/ingest';
 import { attributesOf, deletedSql, keyPartsOf, stagedRowsSql, wholeKeySql, type StagedFile } from '@scs/ingest/staging';
+import { recordsTable, storedDomains } from '../../store/database/schema.ts';
 import { keyHashSql, keyRangeSql, shortHashSql } from '../../store/imports/record-keys.ts';
 import type { ImportStep } from './import-request.ts';
 
@@ -30,6 +32,18 @@ export const isKeyed = ({ fields }: StagedFile): boolean => fields.some(({ name 
 /** Compares the quoted columns of two tables, where NULL equals NULL. */
 export const equalSql = (a: string, b: string, columns: readonly string[]): string =>
   columns.map((name) => `${a}.${name} IS NOT DISTINCT FROM ${b}.${name}`).join(' AND ');
+
+/** Fits stored records to lists and ranges as the file's rows were. A record that was stored as written still equals its row. */
+export const fittedSql = ({ fitted }: StagedFile, records: string): string => {
+  const values = Array.from(fitted, ([name, value]) => `${value} AS ${quoteIdentifier(name)}`);
+  return values.length === 0 ? records : `(SELECT * REPLACE (${values.join(', ')}) FROM ${records})`;
+};
+
+/** Selects the subject and the import of the records of all tables. */
+export const allRecordsSql = async (sql: RecordStep['sql']): Promise<string> => {
+  const tables = Array.from((await storedDomains(sql)).keys(), (domain) => recordsTable(domain));
+  return `(${tables.map((table) => `SELECT subject, "import/id" FROM ${table}`).join(' UNION ALL ')})`;
+};
 
 export const KEY_COLUMNS = ['"import/key"', '"import/line"', '"import/range"'];
 export const storedColumns = (staged: StagedFile): readonly string[] => [

@@ -26,7 +26,7 @@ import { keysTable, recordsTable } from '../../store/database/schema.ts';
 import { amongSql } from '../../store/database/tables.ts';
 import { removeRecords } from '../../store/imports/removed-records.ts';
 import { dropFormerRepeats } from '../legacy/former-keys.ts';
-import { equalSql, type Changes, type RecordStep } from './incoming.ts';
+import { equalSql, fittedSql, type Changes, type RecordStep } from './incoming.ts';
 
 const changeRuleOf = ({ mapping }: RecordStep): ChangeRule => mapping.changed ?? 'refuse';
 
@@ -48,7 +48,7 @@ const assertOrderIrrelevant = async ({ sql, staged, mapping }: RecordStep, rule:
 
 /** Warns that repeats may be a change log's deletes, which repeat the key and values of a row. */
 export const changeLogNote = (key: string): ImportNote =>
-  importNote('change-log', {
+  importNote('keys-repeated', {
     column: key,
   })`column ${key}: rows repeat a key; if this is a log of changes, name its deletes in mapping.deleted, or they count as repeats`;
 const changeLogNotes = ({ staged, mapping }: RecordStep, duplicates = 0n): ImportNote[] =>
@@ -93,7 +93,8 @@ const nearSql = (sql: Sql, from: string): Promise<string> => amongSql(sql, 'r."i
  * A match has the row's `number` and the record's rowid as `place`. It is `exact` if both are the
  * same line, and `equal` if they have the same values.
  */
-const findMatches = async ({ sql, domain, staged }: RecordStep): Promise<boolean> => {
+const findMatches = async (step: RecordStep): Promise<boolean> => {
+  const { sql, domain, staged } = step;
   const records = recordsTable(domain);
   const nearIncoming = await nearSql(sql, 'incoming');
   await sql.run(
@@ -103,10 +104,11 @@ const findMatches = async ({ sql, domain, staged }: RecordStep): Promise<boolean
   const isSameLine = equalSql('i', 'r', ['"import/line"']);
   const hasSameValues = equalSql('i', 'r', attributesOf(staged));
   const nearFound = await nearSql(sql, 'found');
+  const found = `(SELECT rowid AS place, * FROM ${records} r WHERE ${nearFound} AND rowid IN (SELECT place FROM found))`;
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE matches AS
        SELECT number, place, deleted, r."import/range", ${isSameLine} AS exact, ${hasSameValues} AS equal
-       FROM incoming i JOIN (SELECT rowid AS place, * FROM ${records} r WHERE ${nearFound} AND rowid IN (SELECT place FROM found)) r
+       FROM incoming i JOIN ${changeRuleOf(step) === 'replace' ? found : fittedSql(staged, found)} r
          ON i.subject = r.subject AND i."import/key" = r."import/key"
        WHERE coalesce(i."import/line" = r."import/line", true)`,
   );

@@ -1,7 +1,7 @@
-/** Finds the records that a source no longer has, and keeps a read from removing most of them. */
+/** Keeps a read from removing most of a source's records. */
 import { ImportError } from '@scs/ingest';
 import { recordsTable, removedTable } from '../../store/database/schema.ts';
-import { equalSql, type RecordStep } from './incoming.ts';
+import type { RecordStep } from './incoming.ts';
 
 /** The guards apply from this many records on. Fewer come and go in ordinary use. */
 export const LEAST_GUARDED = 20;
@@ -41,11 +41,3 @@ export const assertMostStay = async (
   );
   if (lost > left && lost + left >= LEAST_GUARDED) throw heldBack(source, 'the read would remove most of its records');
 };
-
-/** Counts the source's records whose key no row of `incoming` has. */
-export const countGone = ({ sql, domain }: RecordStep, source: string): Promise<bigint> =>
-  sql.countRows(
-    `(FROM ${recordsTable(domain)} WHERE "import/key" IS NOT NULL AND "import/id" IN (SELECT id FROM import_reports WHERE source = $source)) r
-       ANTI JOIN incoming i ON ${equalSql('i', 'r', ['subject', '"import/key"'])} AND coalesce(i."import/line" = r."import/line", true)`,
-    { source },
-  );

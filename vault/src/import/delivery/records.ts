@@ -3,14 +3,13 @@
  * the rows of those in the temporary table `people` are stored.
  */
 import { distinctNotes } from '@scs/protocol/core';
-import type { Catalogue, StoredTable } from '@scs/protocol/catalogue';
+import type { StoredTable } from '@scs/protocol/catalogue';
 import type { ImportNote } from '@scs/ingest';
 import {
   damaged,
   deletedSql,
   namesPeople,
   rowLimitNotes,
-  stagedPlaceholderNotes,
   stagedRowsSql,
   type ImportFile,
   type UnmatchedCount,
@@ -22,24 +21,25 @@ import { insertRecords } from '../../store/records.ts';
 import { accountReferences, NO_ACCOUNTS, type AccountRange } from '../../store/subjects/accounts.ts';
 import { erasedForSql, isAnyErased } from '../../store/subjects/erasures.ts';
 import { enrol, IS_TWIN_OF_ERASED, subjectPartitions } from '../../store/subjects/people.ts';
+import type { VaultStore } from '../../store/vault-store.ts';
+import { sizeBandNotes, storedCrowdNotes } from './crowds.ts';
+import { lackingNotes } from './lacking-columns.ts';
 import { nameExpressionsOf } from './same-people.ts';
 import { keepFormerDigests } from '../legacy/former-digests.ts';
 import type { Loaded } from './import-request.ts';
 import { incomingSql, isKeyed, storedColumns, type Changes, type RecordStep } from './incoming.ts';
 import { applyKeys, dropRepeatsInFile, saveSmallestKeys } from './keys.ts';
 import { checkKeysOfErased, findOwners, matchNotes, noteKeysOfErased } from './links.ts';
-import { assertMostStay, countGone, type LossGuard } from './losses.ts';
+import { assertMostStay, type LossGuard } from './losses.ts';
 import { assertOneRowEach, replaceHeldRows } from './one-row.ts';
 import { replacePeriod, type Replacement } from './periods.ts';
 import { checkNewNames, newNamesIn, secondFormNotes } from './renamed-people.ts';
-import { dropStoredRows, noteRepeats } from './repeats.ts';
+import { dropStoredRows, repeatNotes } from './repeats.ts';
 import { leaveOut } from './staged-people.ts';
 
 export interface RecordFile extends Pick<ImportFile, 'format'> {
   readonly replacement: Replacement | undefined;
   readonly guard: LossGuard | undefined;
-  /** The source whose records are counted if the file lacks their keys. */
-  readonly goneFrom: string | undefined;
 }
 
 /** Leaves out the people who are erased, or who were when the Vault first saw the file (C4). */
@@ -86,7 +86,7 @@ const journalEntries = (range: AccountRange | undefined, computed: NameExpressio
   return Array.from(parts, (accounts) => (computed.length > 0 ? { accounts, computed } : { accounts }));
 };
 
-interface Stored extends Pick<Loaded, 'rows' | 'source' | 'days' | 'gone'> {
+interface Stored extends Pick<Loaded, 'rows' | 'source' | 'days'> {
   /** The number of rows that were read from the file. */
   readonly read: bigint;
   readonly changes: readonly Changes[];
@@ -96,13 +96,12 @@ const partsOf = (step: RecordStep): readonly string[] =>
 
 /** Rows that are compared with nothing go from the file to the records, without a copy. */
 const append = async (step: RecordStep): Promise<Stored> => {
-  const { sql, domain, staged, mapping } = step;
-  const changes = mapping.cumulative === undefined ? [await noteRepeats(step)] : [];
+  const { sql, domain, staged } = step;
   const columns = storedColumns(staged);
   let rows = 0n;
   for (const part of partsOf(step))
     rows += await insertRecords(sql, domain, columns, `SELECT ${columns.join(', ')} FROM (${part})`);
-  return { read: rows, rows, changes };
+  return { read: rows, rows, changes: [{ notes: await repeatNotes(step) }] };
 };
 
 /** Creates `incoming`, one partition of the subjects at a time. */
@@ -115,7 +114,7 @@ const fillIncoming = async (step: RecordStep): Promise<void> => {
 };
 
 /** Copies the rows to `incoming`, compares them with the stored records, and stores what is new. */
-const merge = async (step: RecordStep, { replacement, goneFrom }: RecordFile): Promise<Stored> => {
+const merge = async (step: RecordStep, { replacement }: RecordFile): Promise<Stored> => {
   const { sql, domain, staged, mapping } = step;
   await fillIncoming(step);
   const read = await sql.countRows('incoming');
@@ -124,7 +123,6 @@ const merge = async (step: RecordStep, { replacement, goneFrom }: RecordFile): P
   // Stored records of release 4 have other digests for some identifiers. Rows take on those digests to match their
   // records, unless the file replaces records and so corrects the digests.
   if (!replacement && mapping.changed !== 'replace') await keepFormerDigests(step);
-  const gone = goneFrom === undefined ? {} : { gone: await countGone(step, goneFrom) };
   const period = replacement && (await replacePeriod(step, replacement));
   if (period) changes.push(period);
   if (isKeyed(staged)) changes.push(...(await applyKeys(step)));
@@ -134,7 +132,10 @@ const merge = async (step: RecordStep, { replacement, goneFrom }: RecordFile): P
   const rows = await insertRecords(sql, domain, columns, `SELECT ${columns.join(', ')} FROM incoming`);
   if (isKeyed(staged)) await saveSmallestKeys(step);
   await sql.dropTables('incoming');
-  return { read, rows, changes, ...gone, source: period?.source, days: period?.days };
+  // A source under a new name replaces nothing of what it delivered under the old one.
+  const othersStay = period?.notes?.some(({ code }) => code === 'other-records-stay');
+  if (othersStay && !isKeyed(staged) && !step.hasOneRow) changes.push({ notes: await repeatNotes(step) });
+  return { read, rows, changes, source: period?.source, days: period?.days };
 };
 
 const totalOf = (changes: readonly Changes[], count: 'duplicates' | 'replaced' | 'deleted'): bigint =>
@@ -146,8 +147,28 @@ const linkRecords = async (step: RecordStep, linking: Linking, table: StoredTabl
   ...(await matchNotes(step, linking, table)),
 ];
 
+/** Judges the rows that were just stored, beside the earlier records. */
+const newRowNotes = async (
+  step: RecordStep,
+  { format, replacement }: RecordFile,
+  changes: readonly Changes[],
+  sizeBand: VaultStore['sizeBand'],
+): Promise<ImportNote[]> => {
+  const stored = { hasReplaced: totalOf(changes, 'replaced') > 0n, isJson: format === 'jsonl' };
+  return [
+    // Answers name the columns that a whole table lacks.
+    ...(replacement?.period === 'all' ? [] : await lackingNotes(step, stored)),
+    ...(await storedCrowdNotes(step)),
+    ...(namesPeople(step.staged.fields) ? await sizeBandNotes(step, sizeBand) : []),
+  ];
+};
+
 /** Stores a staged file's rows as records, and follows their links. Throws ImportError. */
-export const loadRecords = async (step: RecordStep, file: RecordFile, catalogue: Catalogue): Promise<Loaded> => {
+export const loadRecords = async (
+  step: RecordStep,
+  file: RecordFile,
+  { catalogue, sizeBand }: Pick<VaultStore, 'catalogue' | 'sizeBand'>,
+): Promise<Loaded> => {
   const { sql, domain, staged, subjectKey } = step;
   const linking = await beginLinking(sql, catalogue, subjectKey);
   const table = linking.tables.find(({ name }) => name === domain);
@@ -156,7 +177,6 @@ export const loadRecords = async (step: RecordStep, file: RecordFile, catalogue:
   if (table?.owner) await findOwners(step, table.owner);
   const hasKeysOfErased = table && (await noteKeysOfErased(step, linking, table));
 
-  const placeholderNotes = await stagedPlaceholderNotes(sql, staged, 'people');
   const newNames = await newNamesIn(step);
   const unmatched = await leaveOutErased(step);
   const accounts = await assignAccounts(step, isLinked);
@@ -170,7 +190,7 @@ export const loadRecords = async (step: RecordStep, file: RecordFile, catalogue:
   if (file.guard) await assertMostStay(step, removed - stored.rows, file.guard);
   const renamedNotes = checkNewNames(step, newNames, removed, file.guard);
   const formNotes = renamedNotes.length > 0 ? renamedNotes : await secondFormNotes(step, accounts);
-  const nameNotes = [...placeholderNotes, ...formNotes];
+  const ofNewRows = stored.rows > 0n ? await newRowNotes(step, file, changes, sizeBand) : [];
   if (table && hasKeysOfErased) await checkKeysOfErased(step, table);
 
   const linkNotes = table ? await linkRecords(step, linking, table) : [];
@@ -183,7 +203,13 @@ export const loadRecords = async (step: RecordStep, file: RecordFile, catalogue:
     replaced: totalOf(changes, 'replaced'),
     deleted: totalOf(changes, 'deleted'),
     unmatched,
-    notes: [...distinctNotes(changes.flatMap(({ notes = [] }) => notes)), ...nameNotes, ...linkNotes, ...limitNotes],
+    notes: [
+      ...distinctNotes(changes.flatMap(({ notes = [] }) => notes)),
+      ...ofNewRows,
+      ...formNotes,
+      ...linkNotes,
+      ...limitNotes,
+    ],
     journaled: journalEntries(accounts, computed),
   };
 };

@@ -6,7 +6,7 @@ import { ImportError, importNote, type ImportNote } from '@scs/ingest';
 import { columnOf, nameFormNotes, namesPeople } from '@scs/ingest/staging';
 import { dependsOnNames } from '../../store/imports/name-expressions.ts';
 import type { AccountRange } from '../../store/subjects/accounts.ts';
-import type { RecordStep } from './incoming.ts';
+import { allRecordsSql, type RecordStep } from './incoming.ts';
 import { heldBack, LEAST_GUARDED, type LossGuard } from './losses.ts';
 
 /** All names of a file are new. If `extended`, most are a known name with one more part. */
@@ -41,8 +41,8 @@ export const newNamesIn = async ({ sql, staged }: RecordStep): Promise<NewNames 
 };
 
 /**
- * Warns of people who seem renamed. New names beside the old records may be a new shop's customers,
- * so only a delivery that `removed` records is refused. Throws ImportError.
+ * Notes people who seem renamed. New names beside the old records may be a new shop's customers,
+ * so the mapping can accept them, unless the delivery `removed` records. Throws ImportError.
  */
 export const checkNewNames = (
   { staged }: RecordStep,
@@ -57,12 +57,19 @@ export const checkNewNames = (
   if (names !== 'extended') return [];
   const finding = `column ${column} seems to name known people by a longer key, and ${STAY_BEHIND}`;
   if (replaces) throw new ImportError('SubjectExpressionChanged', `${finding}; keep the old key, or use a new Vault`);
-  return [importNote('people-renamed', { column })`${finding}; if they are the same people, undo this import`];
+  return [importNote('people-renamed', { column })`${finding}; if they are the same people, keep the old key`];
 };
 
-/** Warns if the file's new people seem to be others of this Vault, under a second form of name. */
+/**
+ * Notes new people who seem to be others of this Vault, under a second form of name. Only an earlier name with records
+ * splits a person. That takes a pass over the records, so all names are searched first.
+ */
 export const secondFormNotes = async ({ sql }: RecordStep, added: AccountRange | undefined): Promise<ImportNote[]> => {
   if (!added || added.last < added.first) return [];
   const namesWith = (ids: string): string => `(SELECT subject AS name FROM subjects WHERE id ${ids} ${added.first})`;
-  return nameFormNotes(sql, namesWith('>='), namesWith('<'));
+  const [found] = await nameFormNotes(sql, namesWith('>='), namesWith('<'));
+  if (!found) return [];
+  const withRecords = `IN (SELECT subject FROM ${await allRecordsSql(sql)}) AND id <`;
+  const splitting = await nameFormNotes(sql, namesWith('>='), namesWith(withRecords));
+  return splitting.length > 0 ? splitting : [importNote('names-alike')`${found}`];
 };

@@ -2,7 +2,7 @@
  * Connects the staged rows with the table `people`. An import stores only the rows of those who are
  * still in that table, so a person is left out by deleting them there.
  */
-import { describeSubjects, importNote, ownerOnly, type ImportNote } from '@scs/ingest';
+import { describeSubjects, importNote, isMoreThanFew, ownerOnly, type ImportNote } from '@scs/ingest';
 import { columnOf, namesPeople, stagedRowsSql, type StagedFile, type UnmatchedCount } from '@scs/ingest/staging';
 import type { Sql } from '../../store/database/database.ts';
 import { identify } from '../../store/subjects/people.ts';
@@ -34,13 +34,14 @@ export const leaveOut = async (
   return counts;
 };
 
-const impossibleNote = ({ column, rows, firstRow }: UnmatchedCount): ImportNote =>
-  importNote('impossible-phone', {
+/** More than a few such numbers point to a wrong calling code. */
+const impossibleNote = ({ column, rows, firstRow }: UnmatchedCount, total: bigint): ImportNote =>
+  importNote(isMoreThanFew(Number(rows), Number(total)) ? 'impossible-phones' : 'impossible-phone', {
     column,
   })`column ${column}: ${Number(rows)} rows${ownerOnly(`, first row ${firstRow},`)} have a phone number that can't exist, and are left out; check it and spec.subjects.countryCode`;
 /**
  * Creates `people`. A row whose name is not of the Vault's kind does not map. An impossible phone
- * number is a typing error, which is counted and refuses no file, unless no row is left.
+ * number is a typing error, and its row is counted and left out.
  */
 export const identifyStaged = async (sql: Sql, staged: StagedFile, subjectKey: string): Promise<StagedFile> => {
   if (!namesPeople(staged.fields)) {
@@ -59,7 +60,7 @@ export const identifyStaged = async (sql: Sql, staged: StagedFile, subjectKey: s
   const rows = staged.rows - BigInt(unfit.rows);
   const loss = { ...unfit, expected: describeSubjects(naming) };
   if (isTypingError && rows > 0n)
-    return { ...staged, rows, impossible: unfit, notes: [...staged.notes, impossibleNote(unfit)] };
+    return { ...staged, rows, impossible: unfit, notes: [...staged.notes, impossibleNote(unfit, staged.rows)] };
   const losses = [...staged.losses, loss];
   return { ...staged, rows, losses: losses.toSorted((a, b) => Number(a.firstRow) - Number(b.firstRow)) };
 };

@@ -9,7 +9,7 @@
 import { randomUUID } from 'node:crypto';
 import { quoteIdentifier } from '@scs/protocol/core';
 import type { PostgresSource } from '@scs/protocol/resources';
-import { ImportError, importNote, LOGGED, saySentence, sentence, type ImportNote } from '@scs/ingest';
+import { cursorProblem, ImportError, importNote, LOGGED, passGate, type ImportNote } from '@scs/ingest';
 import { contentOf } from '../content.ts';
 import { sourceNameOf, tableReadName } from '../delivery/delivery.ts';
 import { changeLogNote } from '../delivery/keys.ts';
@@ -157,7 +157,6 @@ const deliveryOf = (read: QueryRead, { isWhole, notes, rowSecurity }: CopiedRows
     name: tableReadName(sourceNameOf(reading.source), new Date()),
     version: randomUUID(),
     whole: cursor === undefined || (findsDeleted && deletedRows === 'remove'),
-    countsGone: findsDeleted && deletedRows === undefined,
     // The cursor gives no order either, because the rows of one transaction may share a time.
     isUnordered: true,
     isComplete: isWhole,
@@ -168,8 +167,6 @@ const deliveryOf = (read: QueryRead, { isWhole, notes, rowSecurity }: CopiedRows
   };
 };
 
-const GONE = 'the Vault holds records whose rows are gone; say in postgres.deletedRows whether to keep or remove them';
-
 /** Imports the copy at `path` unless it equals the last one, and stores the next position. */
 const importCopy = async (read: QueryRead, path: string, copied: CopiedRows): Promise<ReadOutcome> => {
   const { reading, say, position, moveTo } = read;
@@ -179,17 +176,16 @@ const importCopy = async (read: QueryRead, path: string, copied: CopiedRows): Pr
   // against the last ordinary one.
   const commit = moveTo({ ...copied.next, content: isComparing ? position.content : content });
   if (content === position.content && !isComparing) {
+    // The stored rows may come from an import that did not ask about them.
+    passGate(copied.notes, source.mapping ?? {});
     await writeMarks(store, commit);
-    // Give this warning even without an import, because the stored rows may come from an import that did not give it.
-    for (const note of copied.notes) if (note.code === 'person-key-partial') saySentence(say, sentence`note: ${note}`);
     say('done: the rows are the same as before, nothing changed', LOGGED);
     return { isPartial: isComparable(read) };
   }
 
   const delivery = { ...deliveryOf(read, copied), commit };
-  const { gone = 0n } = await reading.deliver({ path, format: 'parquet' }, say, delivery);
-  if (gone > 0n) saySentence(say, sentence`note: ${gone} records stay, though their rows are gone`);
-  return { isPartial: isComparable(read) && !copied.isWhole, differs: gone > 0n ? GONE : undefined };
+  await reading.deliver({ path, format: 'parquet' }, say, delivery);
+  return { isPartial: isComparable(read) && !copied.isWhole };
 };
 
 /** Names the mark that stores the position. Another server, query or cursor begins without one. */
@@ -198,8 +194,8 @@ const markName = ({ source, scope }: Reading, { host, port, database, query, cur
 
 const readQuery = async (reading: Reading, postgres: PostgresSource, say: Progress): Promise<ReadOutcome> => {
   const { store, source } = reading;
-  if (postgres.cursor !== undefined && source.domain !== undefined && source.mapping?.key === undefined)
-    throw new ImportError('MappingInvalid', 'a cursor needs mapping.key, because some rows are read twice');
+  const problem = source.domain === undefined ? undefined : cursorProblem(postgres, source.mapping);
+  if (problem !== undefined) throw new ImportError('MappingInvalid', problem);
   const { position = {}, moveTo } = await positionAt<Position>(store, markName(reading, postgres), source);
   const read: QueryRead = { reading, postgres, say, position, moveTo };
   const copy = async (engine: Engine): Promise<CopiedRows> => {

@@ -161,6 +161,9 @@ const createSql = (table: FileTable, pass: Pass, layout: Layout, wrong: FaultsSq
          ${digestJoins}))`;
 };
 
+const isNumber = ({ input: { field } }: FieldSql): boolean => field.kind === 'integer' && field.of !== undefined;
+const extentColumn = (field: string): string => `extent/${field}`;
+
 /** Selects one row of counts for each value of `wrong`. */
 const countsSql = ({ fields, textFields, preciseFields, remarks }: Layout): string => {
   const subjects = fields.some(({ name }) => name === 'subject') ? 'approx_count_distinct(subject)' : '1';
@@ -169,9 +172,14 @@ const countsSql = ({ fields, textFields, preciseFields, remarks }: Layout): stri
   );
   const preciseCounts = preciseFields.map(({ name }) => `, count(${preciseColumn(name)}) AS ${preciseColumn(name)}`);
   const remarkCounts = remarks.map(({ count }, i) => `, ${count(remarkColumn(i))} AS remark${i}`);
+  const extents = fields.filter(isNumber).map(({ name }) => {
+    const value = quoteIdentifier(name);
+    return `, [min(${value}), max(${value}), count(${value})] AS ${quoteIdentifier(extentColumn(name))}`;
+  });
   return `SELECT wrong, count(*) AS rows, min(number) AS first, ${subjects} AS subjects
        ${flagCounts.join('')}
        ${preciseCounts.join('')}
+       ${extents.join('')}
        ${remarkCounts.join('')} FROM checked GROUP BY wrong ORDER BY first`;
 };
 
@@ -203,7 +211,25 @@ const hiddenColumns = ({ textFields, nameFields, preciseFields, remarks }: Layou
   ...remarks.map((_, i) => remarkColumn(i)),
 ];
 
+/** The stored ends of a column of numbers, and its number of values. */
+export interface Extent {
+  readonly least: bigint;
+  readonly most: bigint;
+  readonly values: number;
+}
+
+const extentsOf = ({ fields }: Layout, valid: Row | undefined): Map<string, Extent> => {
+  const extents = new Map<string, Extent>();
+  for (const { name } of fields.filter(isNumber)) {
+    const [least = 0n, most = 0n, values = 0n] = (valid?.[extentColumn(name)] ?? []) as readonly bigint[];
+    if (values > 0n) extents.set(name, { least, most, values: Number(values) });
+  }
+  return extents;
+};
+
 export interface CheckedRows {
+  /** By field, for the numbers that have a value in a valid row. */
+  readonly extents: ReadonlyMap<string, Extent>;
   /** Whether a subject or key was normalized. */
   readonly tidied: boolean;
   readonly faults: readonly Fault[];
@@ -238,6 +264,7 @@ export const check = async (sql: Sql, table: FileTable, pass: Pass): Promise<Che
   const valid = counts.find(isValid);
   return {
     tidied,
+    extents: extentsOf(layout, valid),
     faults: wrong.faults,
     valid,
     rejected: counts.filter((count) => !isValid(count) && !isFiltered(count)),

@@ -2,8 +2,9 @@
 import { scaledNumber } from '@scs/protocol/catalogue';
 import { quoteLiteral } from '@scs/protocol/core';
 import type { CellProblem } from '../../fields.ts';
-import type { ImportAttribute } from '../../attributes.ts';
+import { listedValues, type ImportAttribute } from '../../attributes.ts';
 import type { ExpectedField } from '../columns.ts';
+import { sqlType } from '../database/column-types.ts';
 import { deletedSql } from './inputs.ts';
 
 interface RowCheck extends CellProblem {
@@ -17,13 +18,23 @@ export const storedSql =
   (value: string): string =>
     type === 'string' ? quoteLiteral(value) : String(scaledNumber(value, places));
 
+/** The listed values in lower case, without those that are listed in several cases. Any case of these is mapped. */
+const caselessValues = (attribute: ImportAttribute, list: readonly string[]): string[] => {
+  const byLowerCase = Map.groupBy(listedValues(attribute), (value) => value.toLowerCase());
+  return list.map((value) => value.toLowerCase()).filter((value) => byLowerCase.get(value)?.length === 1);
+};
+
 const checksOf = (field: ExpectedField, of: ImportAttribute, value: string): RowCheck[] =>
   (of.notNull ?? []).flatMap((column): RowCheck[] => {
     const why = `because ${column} has nullable: false in its table`;
     const missing = { field, wrong: `${value} IS NULL`, reason: 'Missing', says: `a value, ${why}` } as const;
     const list = of.limits?.find((limit) => limit.column === column);
     if (list?.kind !== 'NotListed' || list.otherwise !== 'NULL') return [missing];
-    const wrong = `NOT list_contains([${list.values.map(storedSql(of)).join(', ')}], ${value})`;
+    const isAmong = (values: readonly string[], text: string): string =>
+      `list_contains([${values.map(storedSql(of)).join(', ')}]::${sqlType(of)}[], ${text})`;
+    const isListed = isAmong(list.values, value);
+    const isListable = of.type === 'string' ? isAmong(caselessValues(of, list.values), `lower(${value})`) : 'false';
+    const wrong = `CASE WHEN NOT ${isListed} THEN NOT ${isListable} END`;
     return [missing, { field, wrong, reason: 'ValueUnknown', says: `a listed value, ${why}` }];
   });
 

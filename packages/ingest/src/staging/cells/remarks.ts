@@ -63,12 +63,15 @@ export const tooPreciseSql = (field: ImportField, type: string, value: string): 
  * more different days there than this, they don't count as placeholders.
  */
 const MAX_FUTURE_PLACEHOLDERS = 3;
-/** Counts days such as 1900-01-01 and 9999-12-31, which often stand for "none". */
+/** Holds for days such as 1900-01-01 and 9999-12-31, which often stand for "none". */
+export const isPlaceholderDaySql = (day: string): string => {
+  const { upTo, from, others } = PLACEHOLDER_DAYS;
+  return [`${day} <= '${upTo}'`, `${day} >= '${from}'`, ...others.map((other) => `${day} = '${other}'`)].join(' OR ');
+};
 const placeholderRemark = (field: ImportField, day: string): Remark => {
-  const { upTo, from, shiftedUpTo, others } = PLACEHOLDER_DAYS;
-  const tests = [`${day} <= '${upTo}'`, `${day} >= '${from}'`, ...others.map((other) => `${day} = '${other}'`)];
+  const { from, shiftedUpTo } = PLACEHOLDER_DAYS;
   return {
-    ofRow: `CASE WHEN ${tests.join(' OR ')} THEN ${day} END`,
+    ofRow: `CASE WHEN ${isPlaceholderDaySql(day)} THEN ${day} END`,
     count: (column) => {
       const future = `CASE WHEN ${column} BETWEEN '${from}' AND '${shiftedUpTo}' THEN ${column} END`;
       return `count(${column}) - if(approx_count_distinct(${future}) > ${MAX_FUTURE_PLACEHOLDERS}, count(${future}), 0)`;

@@ -15,7 +15,7 @@ import { deletedSql } from '../cells/inputs.ts';
 import { columnOf, namesPeople, wholeKeySql } from '../rows/staged-rows.ts';
 import { withExportNotes } from '../rows/export-notes.ts';
 import { nameFormNotes } from '../rows/name-forms.ts';
-import { stagedPlaceholderNotes } from '../rows/placeholders.ts';
+import { stagedCrowdNotes } from '../rows/placeholders.ts';
 import { repeatedKeys } from '../rows/repeated-keys.ts';
 import { secondRowIn } from '../rows/second-row.ts';
 import { stage, type StagedFile, type StagingRules } from '../stage.ts';
@@ -81,7 +81,7 @@ const dryRunResultOf = async (
     : [];
   return {
     ...staged,
-    notes: [...staged.notes, ...(await stagedPlaceholderNotes(sql, staged)), ...onForms],
+    notes: [...staged.notes, ...(await stagedCrowdNotes(sql, staged)), ...onForms],
     ...repeated,
     key,
     secondRow,

@@ -10,6 +10,7 @@
 import { quoteLiteral } from '@scs/protocol/core';
 import { INSTANT_TYPE, staysVerbatim } from '../../fields.ts';
 import { MARKERS, normalizeName } from '../../spelling.ts';
+import { SURELY_DAY_FIRST, SURELY_MONTH_FIRST } from '../../guess/readings.ts';
 import type { MappedAttribute, MappingPreset } from '../../guess/settings.ts';
 import { normalizeNameSql } from '../name-sql.ts';
 import { asText, meantSql } from '../columns.ts';
@@ -30,8 +31,11 @@ export interface SampledColumn {
 }
 
 const MAX_SHAPES = 300;
-/** Twenty dates all but surely include a day above 12, which tells days from months. */
 export const EXAMPLES = 20;
+/** A single day above 12 tells a column's days from its months, so the examples must not miss it. */
+const TELLING_DATES = [SURELY_DAY_FIRST, SURELY_MONTH_FIRST]
+  .map(({ source }) => `min(value) FILTER (regexp_matches(value, '${source}'))`)
+  .join();
 /** Every digit becomes a nine. DuckDB's `translate` takes several times as long. */
 const SHAPE = [0, 1, 2, 3, 4, 5, 6, 7, 8].reduce((text, digit) => `replace(${text}, '${digit}', '9')`, 'value');
 
@@ -133,7 +137,8 @@ export const commonestShapes = (cells: string): RankedQuery => ({
        commonest AS (FROM (SELECT place, file, shape, sum(n)::INT AS rows, min(value) AS lowest FROM counted GROUP BY ALL)
          QUALIFY row_number() OVER (PARTITION BY place ORDER BY rows DESC, lowest) <= ${MAX_SHAPES})
        FROM totals JOIN (
-         SELECT place, file, shape, rows, [min(value), max(value)] || min_by(value, hash(value), ${EXAMPLES}) AS examples
+         SELECT place, file, shape, rows, list_filter([min(value), max(value), ${TELLING_DATES}], lambda one: one IS NOT NULL)
+           || min_by(value, hash(value), ${EXAMPLES}) AS examples
          FROM counted JOIN commonest USING (place, file, shape) GROUP BY ALL) USING (place)`,
   order: 'rows DESC, examples[1]',
   limit: MAX_SHAPES,

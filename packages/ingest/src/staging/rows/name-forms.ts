@@ -28,7 +28,7 @@ const FORMS: Readonly<Record<string, (name: string) => string[]>> = {
 
 const SAMPLED_NAMES = 1000;
 /** Fewer pairs may be chance. */
-const MIN_PAIRS = 3;
+export const MIN_PAIRS = 3;
 
 /** Says how names of `sampled` differ from their plainer forms in `searched`, if enough do. */
 const differenceIn = async (sql: Sql, sampled: string, searched: string): Promise<string | undefined> => {
