@@ -36,7 +36,7 @@ export const closeVaults = async (vault: string, namespaces: readonly string[]):
   await Promise.all(
     namespaces.map(async (namespace) => {
       const target = ['vaults', '-n', namespace, `--field-selector=metadata.name=${vault}`];
-      await kubectl('annotate', ...target, '--overwrite', `${ALLOW_DELETION}=true`);
+      await kubectl.attempt('annotate', ...target, '--overwrite', `${ALLOW_DELETION}=true`);
       await kubectl('delete', ...target, '--timeout=300s');
     }),
   );

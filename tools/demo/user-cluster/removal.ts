@@ -64,8 +64,8 @@ export const removeDemo = async (kubectl: Kubectl): Promise<string[]> => {
   const volumes = await releaseVolumes(kubectl);
   await step('deleting the namespaces', async () => {
     const namespaces = ['namespaces', '-l', `${BY_DEMO},kubernetes.io/metadata.name in (${NAMESPACES.join()})`];
-    // The demo's Vaults owe only made-up people.
-    await kubectl('annotate', ...namespaces, '--overwrite', `${ALLOW_DELETION}=true`);
+    // The demo's Vaults owe only made-up people. A second run finds no namespace to annotate.
+    await kubectl.attempt('annotate', ...namespaces, '--overwrite', `${ALLOW_DELETION}=true`);
     await kubectl('delete', ...namespaces, WAIT);
   });
   await step('deleting the policies, roles and resource definitions', async () => {
