@@ -14,7 +14,7 @@ import { differenceOf, exactLoss, leaksIn, rhoOf, type Observation } from './exa
 import { exactNumbers, moduleOf, snapshotOfPurchases } from './exact/exact-runs.ts';
 import { sampledLeak } from './measured-loss.ts';
 import { extremeNeighbours } from '@scs/executor/testing/people.ts';
-import { copyOf, titled, type AuditQuestion } from './questions.ts';
+import { aCatalogueWithShelves, copyOf, titled, type AuditQuestion } from './questions.ts';
 
 describe('B9: shared noise, whoever asks', () => {
   /** The first two shops have two Vaults each. One Vault may drop out. */
@@ -43,12 +43,10 @@ describe('B9: shared noise, whoever asks', () => {
     actors: actors.map((one) => (one.name === 'roastery' ? { ...one, affiliation: actorKey('shop-0').address } : one)),
   });
   const worldOf = (colludingEnterprises: number, isAffiliated = false): World =>
-    aWorldOfShops(
-      vaults,
-      { vaultsPerPerson: MOST_VAULTS, colludingEnterprises },
-      undefined,
-      isAffiliated ? ofShop0 : undefined,
-    );
+    aWorldOfShops(vaults, { vaultsPerPerson: MOST_VAULTS, colludingEnterprises }, undefined, (genesis) => ({
+      catalogue: { ...aCatalogueWithShelves(), domains: genesis.catalogue.domains },
+      ...(isAffiliated && ofShop0(genesis)),
+    }));
   /** A training is represented by its first round. */
   const certified = (world: World, { title, task }: AuditQuestion, submitter: string): Plan => {
     const name = title.replaceAll(/\W+/g, '-');

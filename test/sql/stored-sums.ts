@@ -3,7 +3,16 @@ import { hash } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hex } from '@scs/protocol/core';
-import { encodePlan, planOfVault, type Plan } from '@scs/protocol/plan';
+import {
+  encodePlan,
+  featuresOf,
+  isTrainable,
+  planOfVault,
+  trainingOf,
+  type Plan,
+  type PlanTraining,
+} from '@scs/protocol/plan';
+import { load } from '@scs/protocol/release-10-rules';
 import type { AdmitCommand } from '@scs/protocol/testing/task.ts';
 import type { World } from '@scs/protocol/testing/world.ts';
 import { subjectsParquet } from '@scs/proto';
@@ -43,6 +52,9 @@ export class StoredSums {
     if (!plan) throw new Error(`${task.name}: ${JSON.stringify(rejection)}`);
     const digest = hash('sha256', encodePlan(plan));
     if (plan.join) return { plan: digest, cells: (await this.#joined(plan)).map(String) };
+    const training = trainingOf(plan.compute);
+    if (training && !isTrainable(training))
+      return { plan: digest, cells: (await this.#removed(plan, training)).map(String) };
     const { cells, audience, features } = await this.#run(plan, this.#store.vault);
     return {
       plan: digest,
@@ -50,6 +62,28 @@ export class StoredSums {
       ...(audience.length > 0 && { audience: hex(audience) }),
       ...(features && { scores: hex(features) }),
     };
+  }
+
+  /** No executor runs a removed training. It still reads each person's row, and release 10's code adds them up. */
+  async #removed(plan: Plan, training: PlanTraining): Promise<bigint[]> {
+    const features = featuresOf({ kind: 'training', training });
+    const output = {
+      kind: 'features' as const,
+      name: 'rows',
+      names: features.map(({ name }) => name),
+      expiresSeconds: 1,
+    };
+    const read = await this.#run(
+      { ...plan, compute: { program: { kind: 'features', features: [...features] }, output } },
+      this.#store.vault,
+    );
+    const rows = new Int32Array(read.features!.slice().buffer);
+    const { add, total } = load().roundSums(training, 0, []);
+    for (let person = 0; person < rows.length / features.length; person++) {
+      const takesPart = (read.audience[person >> 3]! >> (person & 7)) & 1;
+      if (takesPart) add(rows.subarray(person * features.length, (person + 1) * features.length));
+    }
+    return total();
   }
 
   async #joined(plan: Plan): Promise<bigint[]> {

@@ -5,7 +5,6 @@ import { afterAll, expect, test } from 'vitest';
 import { computing, offerCompute } from '@scs/protocol/testing/compute.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { encodeGenesis } from '@scs/protocol/governance';
-import { API_VERSION } from '@scs/protocol/resources';
 import { moduleDigest } from '@scs/protocol/rules';
 import { encodeTaskResult, type TaskResult } from '@scs/protocol/task';
 import { aCatalogueOfNumbers, aGenesis } from '@scs/protocol/testing/genesis.ts';

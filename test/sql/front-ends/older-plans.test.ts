@@ -138,3 +138,13 @@ test.each([
   await group.run([...args, '--fresh']);
   expect(group.created[1]!.spec.fit).toMatchObject({ method: 'weighted', revision: 2 });
 });
+
+test('a fee limit below the price refuses a regression, and the price that it names gets the weighted method', async () => {
+  const args = ['fit', 'linear', 'SELECT subject, age, left_us FROM person', '--label', 'age', '--budget', '5%'];
+  group.reset();
+  const { err } = await group.run([...args, '--max-fee', '1']);
+  expect([group.created, err]).toEqual([[], expect.stringContaining('FeeAboveMaximum')]);
+  const price = Math.max(...[...err.matchAll(/([\d.]+) SYM/g)].map(([, amount]) => Number(amount)));
+  await group.run([...args, '--max-fee', `${price}`]);
+  expect(group.created).toMatchObject([{ spec: { fit: { method: 'weighted' } } }]);
+});

@@ -3,7 +3,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { PlainFit } from '@scs/client';
-import { FittedModel } from '@scs/planner/internal/formats/model-file.ts';
 import {
   designOf,
   duration,
