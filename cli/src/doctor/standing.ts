@@ -32,6 +32,11 @@ const MASTER_ALARMS: readonly Alarm[] = [
     message: 'Files of its archive pile up, because the bucket does not take them.',
     fires: (metric) => metric('scs_archive_unsent_files') > 1_000,
   },
+  {
+    reason: 'ArchiveNotSent',
+    message: "Its newest blocks are not backed up. Check the bucket's access keys in its Secret.",
+    fires: (metric) => metric('scs_backup_behind') > 0,
+  },
 ];
 const SETTLEMENT_ALARMS: readonly Alarm[] = [
   {

@@ -216,6 +216,7 @@ export const forgettingMetrics = (
     state(): State;
     readonly archiveBatches: Pick<ArchiveBatches, 'missing'>;
     readonly buckets: readonly Pick<BucketStore, 'unsent'>[];
+    readonly backup?: Pick<BucketStore, 'unsent'> | undefined;
   },
 ): void => {
   const gauge = gaugesIn(registry);
@@ -227,6 +228,7 @@ export const forgettingMetrics = (
   gauge('scs_archive_missing_folds', 'Files of forgotten records that this master lacks.', () =>
     o.archiveBatches.missing(o.state()),
   );
+  gauge('scs_backup_behind', '1 while decided blocks do not reach the backup.', () => o.backup?.unsent() ?? 0);
   gauge('scs_archive_unsent_files', 'Files of the archive and the backup that wait for the bucket.', () =>
     o.buckets.reduce((sum, bucket) => sum + bucket.unsent(), 0),
   );

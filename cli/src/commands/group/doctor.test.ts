@@ -86,6 +86,11 @@ test("the masters' own alarms are shown", async () => {
   );
 });
 
+test('a backup that does not reach its bucket fails the check', async () => {
+  const { code, out } = await doctor(aMaster(2), [], 'scs_backup_behind 1\n');
+  expect([code, out]).toEqual([1, expect.stringMatching(/^wrong +Master 0 .*not backed up.*\(ArchiveNotSent\)$/m)]);
+});
+
 test.each([
   [/^ok +load balancers .*\[2001:db8::7\]:7445/m, '2020', [{ ip: '2001:db8::7' }]],
   [/^wrong +load balancers .*scs-master-1-public.*k3s.*--masters/m, '2020', []],
