@@ -938,7 +938,7 @@ spec:
                     - rule: has(self.s3) != has(self.azure)
                       message: set one of s3 and azure
                 subjects:
-                  description: Kind of name that the subjects have, so that all its spellings are one person; absent = codes.
+                  description: Kind of name that the subjects have, so that all its spellings are one person. Only codes may go without.
                   type: object
                   properties:
                     kind:
@@ -1120,6 +1120,9 @@ spec:
                               minLength: 1
                               maxLength: 200
                               description: Name of a column.
+                          timeIsOwnAct:
+                            description: The time is that of the person's own act, so a later grant brings back one whom you have erased.
+                            type: boolean
                           exportedAt:
                             description: "Time of the decisions that have none: that of the export, such as 2026-03-01T09:00:00Z."
                             type: string
@@ -1136,7 +1139,7 @@ spec:
                               maxLength: 200
                               description: Name of a column.
                           revokedAt:
-                            description: Columns in which a past time means that the consent has ended. A file may lack them.
+                            description: Columns with the time at which the consent ends. A file may lack them.
                             minItems: 1
                             maxItems: 4
                             type: array

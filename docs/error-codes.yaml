@@ -1056,6 +1056,11 @@ topics:
         cause: |-
           The mapping computes the subject, or a key that leads to it, otherwise than the table's earlier imports did.
         fix: Keep the earlier expression. See [Subjects and keys](guides/harmonising.md#subjects-and-keys).
+      SubjectKindMissing:
+        cause: The file names people by e-mail addresses, phone numbers or hashes, and the Vault's spec has no `subjects`.
+        fix: |-
+          Add the line from the message to the spec, and import the file again.
+          See [the kinds](reference/consents.md#say-what-kind-of-name-your-subjects-have).
       SourceUnavailable:
         cause: |-
           The database or bucket does not answer, or went away.
@@ -1174,6 +1179,11 @@ topics:
       SubjectUnknown:
         cause: The Vault holds nothing of this subject.
         fix: Write the subject's ID as it was imported. After `vault erase`, the Vault keeps the erasure of the ID that you gave.
+      ErasureUnconfirmed:
+        cause: >-
+          No records have the erased ID, but some have a near spelling of it, as `42` is of `0042`. They no longer count,
+          and are not deleted.
+        fix: If it is the same person, erase the ID that the message names. See [Near spellings](reference/consents.md#near-spellings).
       RecordUnknown:
         cause: The subject has no such record to attach the document to.
         fix: Check the table and the record.
@@ -1632,6 +1642,9 @@ topics:
       VaultSourceDiffers:
         cause: A Vault's records differ from their source.
         fix: See [SourceDiffers](#sourcediffers).
+      VaultErasureWaiting:
+        cause: A person was erased, and records remain under a near spelling of her ID. They no longer count.
+        fix: Run `vault erasures`, and see [Near spellings](reference/consents.md#near-spellings).
       VaultRequestWaiting:
         cause: A submitter's statement waits for approval.
         fix: See [ApprovalRequested](#approvalrequested).

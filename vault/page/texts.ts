@@ -376,4 +376,8 @@ export const erasure = {
   confirm: 'Erase for good',
   keep: 'Keep it',
   done: 'Your data was erased.',
+  nothingFound: 'We found nothing under your name.',
+  onlyChoices: 'We found no records under your name, and removed your choices and keys.',
+  otherNames:
+    'Records under a near spelling of it are no longer used, and we will check them. If we know you by another name, please tell us.',
 };

@@ -85,6 +85,7 @@ test.each([
   ['VaultSubmitterSuspended', 3],
   ['VaultLogDiffers', 4],
   ['VaultTableChangeWaiting', 1],
+  ['VaultErasureWaiting', 1],
 ])("C5: the chart's alert %s reads a figure that the Vault tells", async (alert, value) => {
   const figure = new RegExp(`alert: ${alert}\\s+expr: (\\w+)`).exec(alerts)?.[1];
   const probes = await startHealth({
@@ -96,6 +97,7 @@ test.each([
     suspendedSubmitters: () => 3,
     logDifferences: () => 4,
     isChangeWaiting: () => true,
+    isErasureWaiting: () => true,
   });
   try {
     expect(await (await fetch(`http://127.0.0.1:${probes.port}/metrics`)).text()).toContain(`\n${figure} ${value}\n`);

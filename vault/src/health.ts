@@ -22,6 +22,7 @@ export interface HealthOptions extends ServerOptions {
   readonly waitingRequests?: () => number;
   readonly suspendedSubmitters?: () => number;
   readonly isChangeWaiting?: () => boolean;
+  readonly isErasureWaiting?: () => boolean;
   readonly logDifferences?: () => number;
 }
 /** The limits of the histogram's buckets, and the duration that counts for any longer step. */
@@ -81,7 +82,7 @@ const registerEventMetrics = (registry: Registry): EventRecorders => {
 
 /** Registers the gauges of the Vault's state, and returns the function that refreshes them. */
 const registerStateGauges = (registry: Registry, options: HealthOptions): (() => void) => {
-  const { health, waitingRequests, suspendedSubmitters, isChangeWaiting, logDifferences } = options;
+  const { health, waitingRequests, suspendedSubmitters, isChangeWaiting, isErasureWaiting, logDifferences } = options;
   const gauge = (name: string, help: string): Gauge => new Gauge({ name, help, registers: [registry] });
   const ready = gauge('scs_vault_ready', '1 when the Vault serves.');
   const waiting = gauge('scs_vault_waiting_requests', 'Statements that wait for approval.');
@@ -94,11 +95,13 @@ const registerStateGauges = (registry: Registry, options: HealthOptions): (() =>
     "Tasks whose lines in the Vault's log the masters contradicted in the last seven days.",
   );
   const change = gauge('scs_vault_table_change_waiting', '1 while a change of tables waits for the owner.');
+  const erasure = gauge('scs_vault_erasure_waiting', '1 while records remain under a near spelling of an erased name.');
   return () => {
     ready.set(health().ready && health().reason !== 'RecordsMissing' ? 1 : 0);
     waiting.set(waitingRequests?.() ?? 0);
     suspended.set(suspendedSubmitters?.() ?? 0);
     change.set(isChangeWaiting?.() ? 1 : 0);
+    erasure.set(isErasureWaiting?.() ? 1 : 0);
     differences.set(logDifferences?.() ?? 0);
   };
 };

@@ -12,7 +12,7 @@
  *   log [--query <filters as JSON>]
  *   decide  < an owner's decision on a statement, as JSON
  *   resume [--submitter <address>]
- *   tables | catalogue
+ *   tables | catalogue | erasures
  *   payouts [--proofs]
  *   consent --subject <s> --usage <u> --state granted|revoked
  *   erase | subject | documents --subject <s>
@@ -225,6 +225,7 @@ const run = async (args: readonly string[]): Promise<AdminOutcome> => {
     case 'rotate-key':
     case 'recover-key':
     case 'imports':
+    case 'erasures':
     case 'receipts':
     case 'audiences':
     case 'offers':
@@ -264,7 +265,7 @@ const run = async (args: readonly string[]): Promise<AdminOutcome> => {
     }
     default:
       throw new ConfigError(
-        `unknown command ${command}; known: serve, import, backup, backups, rotate-key, recover-key, imports, audiences, offers, activate, consent, erase, subject, document, documents, key, sources, receipts, requests, decide, resume, log, summary, tables, catalogue, payouts`,
+        `unknown command ${command}; known: serve, import, backup, backups, rotate-key, recover-key, imports, audiences, offers, activate, consent, erase, erasures, subject, document, documents, key, sources, receipts, requests, decide, resume, log, summary, tables, catalogue, payouts`,
       );
   }
 };

@@ -17,6 +17,7 @@ import type { VaultHealthStatus } from './grpc-server.ts';
 import { repairAttachments } from './store/attachments/repair.ts';
 import { StoreError } from './store/database/database.ts';
 import { Mutex } from './store/database/mutex.ts';
+import { namesNearErased } from './store/subjects/twins.ts';
 import type { VaultStore } from './store/vault-store.ts';
 
 export interface MaintenanceOptions {
@@ -75,6 +76,8 @@ export class Maintenance {
   readonly #backingUp = new Mutex();
   #lastBackupTime: string | undefined;
   #areAttachmentsWhole = false;
+  /** Records remained under a near spelling of an erased name at the last compaction. */
+  isErasureWaiting = false;
   constructor(options: MaintenanceOptions) {
     this.#options = options;
   }
@@ -122,6 +125,7 @@ export class Maintenance {
     const { store } = this.#options;
     return this.#runJob('compaction', async () => {
       await store.resumeImport();
+      this.isErasureWaiting = (await store.database.read(namesNearErased)).length > 0;
       await store.compact();
     });
   }

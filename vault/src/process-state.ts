@@ -75,6 +75,7 @@ export const startProbes = (listen: string, state: ProcessState): Promise<VaultP
     waitingRequests: () => state.approvals?.waiting ?? 0,
     suspendedSubmitters: () => state.store?.suspensions.submitters.length ?? 0,
     isChangeWaiting: () => state.catalogues?.waiting !== undefined,
+    isErasureWaiting: () => state.maintenance?.isErasureWaiting === true,
     logDifferences: () => state.uses?.differences ?? 0,
   });
 };

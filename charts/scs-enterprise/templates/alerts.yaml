@@ -85,6 +85,13 @@ spec:
           annotations:
             summary: A Vault's records differ from their source, and the Vault can't repair that by itself.
             runbook_url: "{{ $runbook }}#vaultsourcediffers"
+        - alert: VaultErasureWaiting
+          expr: scs_vault_erasure_waiting{ {{- $here }}} == 1
+          for: 5m
+          labels: { severity: warning }
+          annotations:
+            summary: Records under a near spelling of an erased ID wait for the owner's decision.
+            runbook_url: "{{ $runbook }}#vaulterasurewaiting"
         - alert: VaultRequestWaiting
           expr: scs_vault_waiting_requests{ {{- $here }}} > 0
           for: 5m

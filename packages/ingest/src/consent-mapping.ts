@@ -175,10 +175,7 @@ export const consentNotes = (
     notes.push(importNote('rows-undecided')`${silent} rows are of another purpose, or have an empty or ignored state`);
   if (early > 0)
     notes.push(importNote('consent-not-begun')`${early} rows grant from a time to come, and count ${IF_AGAIN}`);
-  if (ending > 0)
-    notes.push(
-      importNote('consent-ends-later')`${ending} rows grant until a time to come, and are revoked ${IF_AGAIN}`,
-    );
+  if (ending > 0) notes.push(importNote('consent-ends-later')`${ending} rows end a consent at a time to come`);
   return notes;
 };
 

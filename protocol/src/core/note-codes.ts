@@ -25,8 +25,7 @@ const OF_IMPORTS = {
   'other-records-stay': 'info',
   'known-keys-changed': 'info',
   'rows-undecided': 'info',
-  'other-case-revoked': 'info',
-  'revocations-carried': 'info',
+  'revocations-of-twins': 'info',
   'ground-recorded': 'info',
   'grants-withheld': 'info',
   'values-recased': 'info',
@@ -86,7 +85,7 @@ export type ImportWarningCode = { [C in ImportCode]: (typeof OF_IMPORTS)[C] exte
 
 const OF_CONSENTS = {
   'consent-not-begun': 'warning',
-  'consent-ends-later': 'warning',
+  'consent-ends-later': 'info',
   'revocations-undated': 'warning',
   'revocations-unmapped': 'warning',
   'revocations-overruled': 'warning',

@@ -95,6 +95,10 @@ export const consentFields = {
     .optional()
     .describe("Further columns in which an objection revokes the row's usages, whatever its state."),
   time: consentTime,
+  timeIsOwnAct: z
+    .boolean()
+    .optional()
+    .describe("The time is that of the person's own act, so a later grant brings back one whom you have erased."),
   exportedAt: z
     .string()
     .regex(/^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}(:[0-9]{2})?(Z|[+-][0-9]{2}:[0-9]{2})$/)
@@ -102,7 +106,7 @@ export const consentFields = {
     .optional()
     .describe('Time of the decisions that have none: that of the export, such as 2026-03-01T09:00:00Z.'),
   validFrom: columns('Columns in which a time to come means that a grant does not hold yet. A file may lack them.'),
-  revokedAt: columns('Columns in which a past time means that the consent has ended. A file may lack them.'),
+  revokedAt: columns('Columns with the time at which the consent ends. A file may lack them.'),
   timeFormat: z
     .string()
     .regex(/^[^\r\n]+$/)

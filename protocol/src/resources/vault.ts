@@ -190,7 +190,7 @@ export const VaultSpec = z.object({
     "Copies of the snapshots' sealed segments, which slices then read in place of the Vault's volume.",
   ),
   subjects: SubjectNaming.optional().describe(
-    'Kind of name that the subjects have, so that all its spellings are one person; absent = codes.',
+    'Kind of name that the subjects have, so that all its spellings are one person. Only codes may go without.',
   ),
   sources: z
     .array(Source)

@@ -144,7 +144,7 @@ test('C4: an export of consents is checked, and loads with the mapping that the 
   const { out } = await vault('import', ['--consents', '--check', '--time-zone', 'Asia/Singapore'], { input });
   expect(out).toMatch(/ANN +marketing +revoked +2026-01-05T02:00:00Z/);
   const mapping = /--mapping '(.*)'/.exec(out)![1]!;
-  expect((await vault('import', ['--consents', '--mapping', mapping], { input })).out).toContain('letter case alone');
+  expect((await vault('import', ['--consents', '--mapping', mapping], { input })).out).toContain('a near spelling');
   expect((await readSubjectConsents(store, 'ann')).consents).toContainEqual({ usage: 'marketing', granted: false });
   expect(await printed('consent', '--subject', 'anne', '--usage', 'training', '--state', 'revoked')).toContain(
     'knew nobody by this name',

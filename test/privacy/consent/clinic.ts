@@ -44,6 +44,7 @@ const FORMS = {
     purpose: 'usage',
     state: 'state',
     time: ['time'],
+    timeIsOwnAct: true,
     usages: USAGES.map((usage) => ({ usage, purposes: [usage] })),
   },
 };

@@ -2,6 +2,7 @@
 import { cp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { vi } from 'vitest';
+import { ConsentMapping } from '@scs/protocol/resources';
 import { importConsents, importRecords } from '@scs/vault/internal/import/import.ts';
 import { missingSummary, waiveImports } from '@scs/vault/internal/import/missing.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
@@ -13,6 +14,13 @@ import type { SiteEvent } from './script.ts';
 const HOUR_MS = 3_600_000;
 const FIRST_PATIENTS = 60;
 const MAPPING = { subject: 'subject', attributes: [], producerColumn: 'producer', unmatched: 'refuse' as const };
+/** A later grant brings back a patient whom the owner has erased. */
+const OWN_ACTS = ConsentMapping.parse({
+  usages: [{ usage: 'training' }],
+  state: 'state',
+  time: ['time'],
+  timeIsOwnAct: true,
+});
 const quiet = (): void => undefined;
 const pass = (ms: number): void => void vi.setSystemTime(Date.now() + ms);
 
@@ -111,7 +119,9 @@ export class Site implements AsyncDisposable {
   }
   async #decide(names: readonly string[], state: 'granted' | 'revoked'): Promise<void> {
     const lines = names.map((name) => `${name},training,${state},${new Date().toISOString()}`);
-    await importConsents(this.store, await this.#file(['subject,usage,state,time', ...lines]), Date.now(), quiet);
+    await importConsents(this.store, await this.#file(['subject,usage,state,time', ...lines]), Date.now(), quiet, {
+      mapping: OWN_ACTS,
+    });
   }
   /** The time of a table's import is no secret, so each import has rows for every table. */
   async #admit(count: number, more: readonly Patient[] = []): Promise<void> {

@@ -88,7 +88,7 @@ export class Pilot implements AsyncDisposable {
         '2000',
       );
       const addresses = { enterprise: actorKey(name).address, actors: [actorKey(analyst).address] };
-      const spec = { ...(parse(manifest) as { spec: object }).spec, ...addresses };
+      const spec = { ...(parse(manifest) as { spec: object }).spec, ...addresses, subjects: { kind: 'email' } };
       const site = new Site(name, spec, this.#group, this.masters, this.at(name));
       this.#hospitals.set(name, site);
       running.push(site.runPods(this.#stop.signal));

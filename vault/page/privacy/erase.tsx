@@ -1,10 +1,11 @@
 /** An erasure first tells a person of her money, and then asks again (rule C4). */
 import { useState } from 'preact/hooks';
+import type { Reply } from '../api.ts';
 import { Actions, Button, Card, Dialog, Form, Hint } from '../parts.tsx';
 import { readMoney } from '../rewards/money.ts';
 import type { Session } from '../session/session.ts';
 import { erasure as texts } from '../texts.ts';
-import { erasureWarnings } from './erasure-warnings.ts';
+import { erasureOutcome, erasureWarnings } from './erasure-warnings.ts';
 
 export const Erase = ({ session }: { session: Session }) => {
   const [warnings, setWarnings] = useState<readonly string[] | undefined>(undefined);
@@ -13,9 +14,9 @@ export const Erase = ({ session }: { session: Session }) => {
     setWarnings(session.hasRewards ? await readMoney(session).then(erasureWarnings, () => [texts.unknown]) : []);
   const close = () => setWarnings(undefined);
   const erase = async () => {
-    await session.ask('POST', '/v1/erase', { confirm: 'erase' });
+    const reply = await session.ask<Reply<'erase'>>('POST', '/v1/erase', { confirm: 'erase' });
     session.become(undefined);
-    return texts.done;
+    return erasureOutcome(reply);
   };
   return (
     <Card title={texts.title}>

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { erasureWarnings } from './erasure-warnings.ts';
+import { erasureOutcome, erasureWarnings } from './erasure-warnings.ts';
 
 const account = { address: '0xa', proved: true };
 const wallet = {
@@ -28,4 +28,12 @@ test.each([
   [{ account: { ...account, proved: false } }, /^Your rewards stay with the account that you typed in/],
 ])('C4, K6: an erasure first names her money, case %#', (money, expected) => {
   expect(erasureWarnings({ pending: '4000', lapsed: '0', ...money }).join(' ')).toMatch(expected);
+});
+
+test.each([
+  [{ erased: true }, /^Your data was erased\.$/],
+  [{ erased: true, withoutRecords: true as const }, /^We found no records/],
+  [{ erased: false, withoutRecords: true as const }, /^We found nothing/],
+])('C4: the reply %j says "erased" only of records that were found', (reply, text) => {
+  expect(erasureOutcome(reply)).toMatch(text);
 });

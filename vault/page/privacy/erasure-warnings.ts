@@ -1,3 +1,4 @@
+import type { Reply } from '../api.ts';
 import { sumOf } from '../format.ts';
 import { hasOldPayouts } from '../rewards/amounts.ts';
 import type { Money } from '../rewards/money.ts';
@@ -23,4 +24,10 @@ export const erasureWarnings = (money: Money): string[] => {
     wallets.some(hasOldPayouts) && texts.formerWallets,
     texts.uncounted,
   ].filter((sentence) => typeof sentence === 'string');
+};
+
+/** Says what the erasure has found, so that nobody believes in one that deleted nothing. */
+export const erasureOutcome = ({ erased, withoutRecords }: Reply<'erase'>): string => {
+  if (!withoutRecords) return texts.done;
+  return `${erased ? texts.onlyChoices : texts.nothingFound} ${texts.otherNames}`;
 };

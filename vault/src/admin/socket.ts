@@ -15,7 +15,7 @@
  *   POST /backup, /backups, /rotate-key, /recover-key, /imports, /receipts, /audiences
  *   POST /sources[?compare=true&confirm=<name of a source>]
  *   POST /consent {subject, usage, state}
- *   POST /erase {subject}, /subject {subject}, /key {subject, publicKey, remove}
+ *   POST /erase {subject}, /erasures, /subject {subject}, /key {subject, publicKey, remove}
  *   POST /activate {task, message}
  *   POST /offer {task, text, code, until}, /withdraw {task}, /offers
  *   POST /requests, /decide {a Decision}
@@ -56,8 +56,7 @@ import type { ReceiptFolders } from '../receipts/folders.ts';
 import { RequestRefused } from '../rights-api/problem.ts';
 import { listDocuments } from '../store/subjects/documents.ts';
 import { readSubjectView } from '../store/subjects/subject-view.ts';
-import { mustErasureWait } from '../store/subjects/awaited-erasures.ts';
-import { accountsReachedBy } from '../store/subjects/twins.ts';
+import { eraseForOwner, listUnconfirmed, recordConsent, SUBJECT_UNKNOWN } from './wishes.ts';
 import type { Maintenance } from '../maintenance.ts';
 import { MAX_SUBJECT_LENGTH } from '../store/subjects/subjects.ts';
 import type { VaultStore } from '../store/vault-store.ts';
@@ -83,31 +82,10 @@ export const MAX_DECISION_BYTES = 1024 * 1024;
 
 type Say = (line: string) => void;
 const failedOutcome = (code: string, message: string): AdminOutcome => ({ ok: false, code, message });
-const SUBJECT_UNKNOWN = failedOutcome('SubjectUnknown', 'nothing is held of this subject');
 const NO_LOG = failedOutcome('UnknownRequest', 'this Vault keeps no log');
 
 const bodyOf = async (request: http.IncomingMessage, limit = MAX_BODY): Promise<unknown> =>
   JSON.parse((await readAtMost(request, limit)).toString('utf8'));
-
-/**
- * Stores a consent, and warns if a revocation names nobody known. A mistyped name would otherwise
- * look like a revocation that has taken effect.
- */
-const recordConsent = async (store: VaultStore, entry: z.infer<typeof Consent>, say: Say): Promise<AdminOutcome> => {
-  let isStranger = false;
-  if (entry.state === 'revoked') {
-    const accounts = await store.database.readAtOnce((sql) =>
-      accountsReachedBy(sql, entry.subject, 'revocation', store.keys.subjectKey),
-    );
-    isStranger = accounts.length === 0;
-  }
-  await store.consent({ ...entry, time: Date.now() });
-  if (isStranger)
-    say(
-      'note: the Vault knew nobody by this name. If you meant a known subject, revoke under the name in their records.',
-    );
-  return { ok: true };
-};
 
 const changeKey = async (
   store: VaultStore,
@@ -229,23 +207,14 @@ const maintenanceRoutes: Routes = async ({ upkeep }, { route, say }) => {
   }
 };
 
-const TWIN_REVOKED =
-  'note: a subject whose code differs in letter case alone is revoked for all usages, and keeps its records. If that is the same person, erase the code as it was imported.';
-
 const subjectRoutes: Routes = async ({ store }, { route, request, url, say }) => {
   switch (route) {
     case 'POST /consent':
       return recordConsent(store, Consent.parse(await bodyOf(request)), say);
-    case 'POST /erase': {
-      const asked = Subject.parse(await bodyOf(request));
-      if (await store.erase(asked.subject, 'operator', () => say(TWIN_REVOKED))) return { ok: true };
-      say('note: the erasure is kept without the name, and the Vault leaves out the rows that come under it.');
-      if (await store.database.read((sql) => mustErasureWait(sql, asked.subject)))
-        say(
-          'note: if the Vault knew this person in another spelling before its restore, it erases them when a file names them.',
-        );
-      return SUBJECT_UNKNOWN;
-    }
+    case 'POST /erase':
+      return eraseForOwner(store, Subject.parse(await bodyOf(request)).subject, say);
+    case 'POST /erasures':
+      return listUnconfirmed(store, say);
     case 'POST /subject': {
       const asked = Subject.parse(await bodyOf(request));
       await store.logSubjectAccess(asked.subject, 'seen', 'operator');

@@ -10,6 +10,7 @@ import {
 import { ImportError } from '@scs/ingest';
 import { recordsTable } from '../store/database/schema.ts';
 import type { VaultStore } from '../store/vault-store.ts';
+import { refusalForKind } from './delivery/names-without-kind.ts';
 import { withSamePeople } from './delivery/same-people.ts';
 import { identifyStaged } from './delivery/staged-people.ts';
 import {
@@ -35,10 +36,13 @@ const inVault = (store: VaultStore, file: ImportFile, say: Progress, name = ''):
     await close();
     return taken;
   },
-  identify: async (sql, staged) => ({
-    staged: await identifyStaged(sql, staged, store.keys.subjectKey),
-    rows: `(SELECT s.* REPLACE (p.name AS subject) FROM ${stagedRowsSql(staged)} s JOIN people p USING (written))`,
-  }),
+  identify: async (sql, given) => {
+    const staged = await identifyStaged(sql, given, store.keys.subjectKey);
+    const refusal = store.hasKind ? undefined : await refusalForKind(sql, staged);
+    if (refusal) throw refusal;
+    const rows = `(SELECT s.* REPLACE (p.name AS subject) FROM ${stagedRowsSql(given)} s JOIN people p USING (written))`;
+    return { staged, rows };
+  },
 });
 
 type Checked = Parameters<NonNullable<RecordCheck['onResult']>>[0];

@@ -41,10 +41,19 @@ const bring = async (text: string): Promise<ImportResult> => {
   await writeFile(path, text);
   return importRecords(store, DOMAIN, { path, format: 'csv' }, (line) => lines.push(line));
 };
+const OWN_ACTS = ConsentMapping.parse({
+  purpose: 'usage',
+  state: 'state',
+  time: ['time'],
+  timeIsOwnAct: true,
+  usages: ['marketing', 'training'].map((usage) => ({ usage, purposes: [usage] })),
+});
 const say = async (text: string): Promise<ImportResult> => {
   const path = join(store.folders.incoming, 'consents.csv');
   await writeFile(path, `subject,usage,state,time\n${text}`);
-  return importConsents(store, { path, format: 'csv' }, NOW + 10_000, (line) => lines.push(line));
+  return importConsents(store, { path, format: 'csv' }, NOW + 10_000, (line) => lines.push(line), {
+    mapping: OWN_ACTS,
+  });
 };
 const held = (): Promise<readonly unknown[]> =>
   store.database.read(async (sql) =>
@@ -183,6 +192,7 @@ test.each([
   ['its folder', 'exported=2026-03-01T12:00:05Z/all.csv', { time: ['time', 'exported'] }, '', 0n],
   ['exportedAt', 'all.csv', { time: ['time'], exportedAt: '2026-03-01T12:00:05Z' }, '', 0n],
   ['its own cell', 'exported=2026-03-01T12:00:05Z/all.csv', { time: ['time', 'exported'] }, later(1), 1n],
+  ['a cell that the mapping does not declare', 'all.csv', { time: ['time'], timeIsOwnAct: false }, later(1), 0n],
 ])("C4: after the owner's erasure, a grant dated by %s", async (_, name, dating, time, rows) => {
   await store.erase('ann');
   const path = join(store.folders.incoming, 'crm.csv');
@@ -191,6 +201,7 @@ test.each([
     subject: 'who',
     usages: [{ usage: 'marketing' }],
     defaultState: 'granted',
+    timeIsOwnAct: true,
     ...dating,
   });
   expect(

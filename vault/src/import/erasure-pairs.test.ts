@@ -15,6 +15,8 @@ const SALES = {
   basis: 'contract',
 };
 
+const OWN_ACTS = { ...CHANGES, whole: true, consents: { ...CHANGES.consents, timeIsOwnAct: true } };
+
 test('it reaches another letter case wherever a revocation would, and keeps no unknown name', async () => {
   const vault = await aLoadingVault(SALES);
   const { volume } = vault;
@@ -38,10 +40,9 @@ test('it reaches another letter case wherever a revocation would, and keeps no u
   expect([/EF3/, /operator/, /gh4/i].map((text) => text.test(stored))).toEqual([true, true, false]);
 });
 
-test("an export's time in every row does not undo the owner's erasure, and her own row does", async () => {
+test("a later grant in a file undoes the owner's erasure only if its time is declared to be that of her act", async () => {
   const vault = await aLoadingVault({ ...CHANGES, whole: true });
   const { volume } = vault;
-  const others = Array.from({ length: 9 }, (_, i) => `other-${i}`);
   const exportNow = async (names: readonly string[]): Promise<boolean> => {
     vault.pass(24);
     const rows = names.map((name) => `${name},granted,${new Date().toISOString()},`);
@@ -49,9 +50,10 @@ test("an export's time in every row does not undo the owner's erasure, and her o
     await vault.after(1);
     return (await volume.consenting()).includes('ann');
   };
-  expect(await exportNow(['ann', ...others])).toBe(true);
+  expect(await exportNow(['ann'])).toBe(true);
   await volume.store.erase('ann', 'operator');
-  expect(await exportNow(['ann', ...others])).toBe(false);
+  expect(await exportNow(['ann'])).toBe(false);
+  vault.manifest.sources = [OWN_ACTS];
   expect(await exportNow(['ann'])).toBe(true);
 });
 
@@ -136,7 +138,7 @@ test('a restore gives an erased code neither the grant nor the account of its ot
 test.each(['restart', 'restore'] as const)(
   "a file's grant for an erased code is hers, and not her twin's, after a %s",
   async (how) => {
-    const vault = await aLoadingVault({ ...SALES, grant: undefined, basis: undefined }, { ...CHANGES, whole: true });
+    const vault = await aLoadingVault({ ...SALES, grant: undefined, basis: undefined }, OWN_ACTS);
     const { volume } = vault;
     const fileGrants = async (...names: string[]): Promise<void> => {
       vault.pass(24);

@@ -257,6 +257,9 @@ export const grantForFile = (
   return importOnce(store, request, () => undefined);
 };
 
+/** The version of the way in which consents are read. After it changes, every source of consents is read again. */
+export const CONSENT_READING = 'with ends';
+
 export interface ConsentOptions extends Delivery, ConsentReading {
   readonly origin?: Origin | undefined;
 }
@@ -285,6 +288,7 @@ export const importConsents = async (
   if (timeZone) readAs.push(timeZone);
   if (version) readAs.push(version);
   if (mapping) readAs.push(JSON.stringify(mapping));
+  if (origin || mapping?.revokedAt) readAs.push(CONSENT_READING);
   if (naming.kind !== 'code') readAs.push(JSON.stringify(naming));
   // Without a mapping, each revocation that has no time counts as new.
   const undated = mapping && {

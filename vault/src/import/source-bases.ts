@@ -15,7 +15,6 @@ import { missingImports } from '../store/imports/lost-imports.ts';
 import { appendEntries } from '../store/journaling/table.ts';
 import { coveredEntries, storedBases, uncover, type StatedBasis } from '../store/subjects/bases.ts';
 import { countObjectors, standingSql } from '../store/subjects/consents.ts';
-import { journalCarriedRevocations } from '../store/subjects/naming.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { folderOf } from './readers/file-store.ts';
 import { hasSameBasis, namesOf } from './rival-sources.ts';
@@ -206,9 +205,6 @@ export class SourceBases {
         const key = keyOf(origin);
         await sql.run(`CREATE OR REPLACE TEMP TABLE newcomers AS FROM ${newcomersSql(origin, lastImport)}`);
         await sql.run(`INSERT INTO covered SELECT id, $key, ${time} FROM newcomers ORDER BY id`, { key });
-        // A newcomer may have revoked under another spelling of their name.
-        if (await sql.hasRows('consents WHERE NOT granted'))
-          await journalCarriedRevocations(sql, store.keys.subjectKey, 'newcomers');
         await appendEntries(sql, 'covered', coveredEntries(sql, 'newcomers', { source: key, time }));
         await sql.dropTables('newcomers');
       }

@@ -6,7 +6,7 @@ import { namingOf } from '../store/subjects/spellings.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { sourceNameOf } from './delivery/delivery.ts';
 import { takeBackListed } from './delivery/undo.ts';
-import { checkSource, deliver, type ImportResult, type Progress } from './import.ts';
+import { checkSource, CONSENT_READING, deliver, type ImportResult, type Progress } from './import.ts';
 import { deltaTable } from './readers/delta.ts';
 import { readFiles } from './readers/files.ts';
 import { icebergTable } from './readers/iceberg.ts';
@@ -21,6 +21,7 @@ import {
   type SourceReader,
 } from './readers/reader.ts';
 import { trackDelivery, type ConsentRead } from './refused/debts.ts';
+import { noteGoneFiles } from './refused/gone-files.ts';
 
 const READERS: Readonly<Record<SourceKind, (source: Source) => SourceReader>> = {
   postgres: ({ postgres }) => readPostgres(postgres!),
@@ -70,7 +71,7 @@ const deferrableFault = (error: unknown, name: string, source: Source): ImportEr
  */
 const consentScopeOf = async (store: VaultStore, { consents }: Source): Promise<string> => {
   const naming = await store.database.read(namingOf);
-  return `consents ${digestOf([consents, naming])}`;
+  return `consents ${digestOf([consents, naming, CONSENT_READING])}`;
 };
 
 /**
@@ -136,5 +137,6 @@ export const readSource = async (source: Source, options: ReadOptions): Promise<
   throwFirstFault();
   const behind = outcome?.behind;
   if (behind) throw new ReplicaBehind(`${sourceNameOf(source)}: ${behind.message}`, behind.completeUntil);
+  if (consentRead) await noteGoneFiles(reading, consentRead, progress);
   return outcome!;
 };

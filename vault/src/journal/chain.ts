@@ -37,6 +37,7 @@ export type JournalKind =
   | 'erase'
   | 'awaited-erasure'
   | 'aliases'
+  | 'twins'
   | 'due-reads'
   | 'refused-delivery'
   | 'cohort'

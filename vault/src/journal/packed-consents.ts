@@ -17,6 +17,8 @@ const PackedConsents = z.object({
 export type PackedConsents = z.infer<typeof PackedConsents>;
 export const JournaledConsents = z.object({
   packed: z.array(PackedConsents).default([]),
+  /** Lists the changed ends of consents (`store/subjects/consent-ends.ts`). */
+  ends: z.string().optional(),
 });
 export type ConsentRow = readonly [id: bigint, usage: string, granted: boolean, time: bigint];
 

@@ -263,7 +263,12 @@ export const IdentityToken = z.strictObject({ token: z.string() });
 
 export const Erasure = z.strictObject({ confirm: z.literal('erase') });
 export const Erased = z.strictObject({
-  erased: z.boolean(),
+  erased: z
+    .boolean()
+    .meta({ description: 'False if nothing was held under this name. The erasure is kept all the same.' }),
+  withoutRecords: z.literal(true).optional().meta({
+    description: 'No record or document was held under this name. Records under a near spelling no longer count.',
+  }),
   owedTo: Address.optional().meta({
     description: 'This account has earnings. Its key still gets them at /v1/dividends.',
   }),

@@ -6,6 +6,7 @@ import type { z } from 'zod';
 import { usages } from '@scs/protocol/governance';
 import type { ConsentKind } from '@scs/protocol/resources';
 import { lastReportedHead } from '../masters/rollback-check.ts';
+import { holdsRecordsOf } from '../store/personal-data/erase.ts';
 import { readAuditView } from '../store/budget/audit-view.ts';
 import { offersFor } from '../store/offers.ts';
 import { listDocuments, MAX_DOCUMENT_BYTES } from '../store/subjects/documents.ts';
@@ -197,7 +198,9 @@ const forSubject = async (
       return cancelAccountChange(context, subject);
     case 'erase': {
       const owedTo = await accountOwed(context, subject);
-      return { erased: await store.erase(subject, 'subject'), owedTo };
+      // The reply must not depend on near spellings, or it would tell of other people.
+      const hadRecords = await store.database.read((sql) => holdsRecordsOf(sql, subject, store.keys.subjectKey));
+      return { erased: await store.erase(subject, 'subject'), owedTo, ...(!hadRecords && { withoutRecords: true }) };
     }
     case 'keys':
       return keysAnswer(context, subject);

@@ -18,7 +18,7 @@ import type { RecordSchema } from './record-schema.ts';
 import type { StoreFolders, StoreOptions } from './store-options.ts';
 import type { StoreVolume } from './store-volume.ts';
 import { removeOrphanedDocuments } from './subjects/document-rows.ts';
-import { journalMissingAliases, useNaming } from './subjects/naming.ts';
+import { journalMissingNames, useNaming } from './subjects/naming.ts';
 import type { Suspensions } from './suspensions.ts';
 
 /** Migrates the database, binds it to its Vault and group, and returns its catalogue and keys. */
@@ -125,7 +125,7 @@ export const recoverStore = async (startup: Startup): Promise<void> => {
 
   await store.resumeImport();
   await useNaming(store, options.subjects);
-  await journalMissingAliases(store);
+  await journalMissingNames(store);
   await store.finishErasures();
   await removeLeftoverFiles(startup);
 };

@@ -35,11 +35,12 @@ export class SubjectSets {
   }
 
   /**
-   * Returns the subjects who consent to the usage. The caller guarantees that no journal entry
+   * Returns the subjects who consent to the usage at the time `now`. The caller guarantees that no journal entry
    * after `sequence` has changed a consent. Throws Unprepared.
    */
-  async consenting(sql: Sql, usage: string, sequence: bigint): Promise<SubjectSet> {
-    const roll = this.#rolls.get(usage);
+  async consenting(sql: Sql, usage: string, sequence: bigint, now = Date.now()): Promise<SubjectSet> {
+    const kept = this.#rolls.get(usage);
+    const roll = now < (kept?.ends?.next ?? Infinity) ? kept : undefined;
     if (roll && roll.sequence >= sequence) return roll.subjects;
     const updated = roll && (await followDecisions(sql, usage, roll));
     if (updated) {
@@ -47,13 +48,18 @@ export class SubjectSets {
       return updated;
     }
     throw this.#unprepared(`consents ${usage}`, async (reader) => {
-      const loaded = await readRoll(reader, usage, this.#rolls.get(usage));
+      const loaded = await readRoll(reader, usage, this.#rolls.get(usage), now);
       this.#keepRollIfNewer(usage, loaded);
     });
   }
   #keepRollIfNewer(usage: string, roll: ConsentRoll): void {
     const known = this.#rolls.get(usage);
-    if (!known || roll.sequence > known.sequence) this.#rolls.set(usage, roll);
+    if (!known || roll.sequence >= known.sequence) this.#rolls.set(usage, roll);
+  }
+  /** Whether a consent to the usage may end without any entry in the journal. */
+  mayEnd(usage: string): boolean {
+    const roll = this.#rolls.get(usage);
+    return !roll || roll.ends !== undefined;
   }
 
   /** Returns a cohort's last step and members, or undefined if it has none. Throws Unprepared. */

@@ -12,7 +12,7 @@ import { rm } from 'node:fs/promises';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Usage } from '@scs/protocol/governance';
 import type { Plan } from '@scs/protocol/plan';
-import { consentKinds, currentAddress, type RightsSpec } from '@scs/protocol/resources';
+import { currentAddress, type RightsSpec } from '@scs/protocol/resources';
 import type { CertifiedValues, ConsentEntry, VaultUse } from '@scs/protocol/rules';
 import { RECEIPT_DOMAIN, type SubjectSet } from '@scs/protocol/task';
 import type { RecordColumn } from '@scs/ingest/staging';
@@ -52,7 +52,8 @@ import type { Eraser } from './subjects/erasures.ts';
 import { recordBases, type StatedBasis } from './subjects/bases.ts';
 import { recordDueReads, type DueReads } from './subjects/due-reads.ts';
 import { recordSignInChanges } from './subjects/sign-in.ts';
-import { twinsSparedByErasure } from './subjects/twins.ts';
+import { journalNameOf } from './subjects/naming.ts';
+import { namesOfErased } from './subjects/twins.ts';
 import { sealedPath } from './snapshots/sealed-file.ts';
 import type { DataSnapshot, StoredSegment } from './snapshots/segment-rows.ts';
 import { RANGE_LIMITS } from './snapshots/segment-writer.ts';
@@ -83,6 +84,8 @@ export class VaultStore {
   readonly domains: readonly string[];
   readonly disclosed: readonly string[];
   readonly sizeBand: SizeBand | undefined;
+  /** The manifest states the kind of the subjects' names. */
+  readonly hasKind: boolean;
   readonly database: Database;
   readonly keys: VaultKeys;
   readonly folders: StoreFolders;
@@ -123,6 +126,7 @@ export class VaultStore {
     this.vault = options.vault;
     this.enterprise = options.enterprise;
     this.domains = options.domains;
+    this.hasKind = options.subjects !== undefined;
     this.disclosed = options.disclosed ?? [];
     this.sizeBand = options.sizeBand;
     this.#schema = new RecordSchema(options, database, (work) => this.write('learn', work));
@@ -381,16 +385,8 @@ export class VaultStore {
   get bypassed(): readonly Decision[] {
     return this.#writer.bypassed;
   }
-  /**
-   * Returns whether the Vault knew the subject. A code in another letter case may be another person's,
-   * so it is revoked instead, and `onRevoked` is called.
-   */
-  async erase(subject: string, by: Eraser = 'operator', onRevoked?: () => void): Promise<boolean> {
-    for (const twin of await this.database.read((sql) => twinsSparedByErasure(sql, subject, this.keys.subjectKey))) {
-      for (const usage of consentKinds)
-        await this.consent({ subject: twin.subject, usage, state: 'revoked', time: this.now() });
-      onRevoked?.();
-    }
+  /** Returns whether the Vault knew the subject. A near spelling stops counting, and keeps its records. */
+  async erase(subject: string, by: Eraser = 'operator'): Promise<boolean> {
     const known = await this.write('erase', async (sql) => {
       const isErased = await eraseSubject(
         sql,
@@ -411,11 +407,15 @@ export class VaultStore {
   async recall(subject: string): Promise<void> {
     const { subjectKey } = this.keys;
     if (!this.#hasUnnamed || !(await this.database.read((sql) => isUnnamed(sql, subject, subjectKey)))) return;
-    await this.write('key', (sql) => recallName(sql, subject, subjectKey));
+    await this.write('key', async (sql) => {
+      const id = await recallName(sql, subject, subjectKey);
+      if (id !== undefined) await journalNameOf(sql, subjectKey, id);
+    });
   }
-  /** Carries out the erasures that have waited for a name to return after a restore (C4). */
+  /** Erases the accounts that a restore or an earlier naming has hidden from an erasure (C4). */
   async finishErasures(): Promise<void> {
-    for (const name of await this.database.read(namesToErase)) await this.erase(name, 'subject');
+    for (const find of [namesToErase, namesOfErased])
+      for (const name of await this.database.read(find)) await this.erase(name, 'subject');
   }
   /** Replaces the legal bases of the manifest's sources (C4). It does not wait for an import. */
   stateBases(bases: StatedBasis[]): Promise<void> {

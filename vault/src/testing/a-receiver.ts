@@ -9,9 +9,9 @@ import { aFolder, copiedIn, DOMAIN, openStore } from './a-store.ts';
 import { aMapping, type Given } from './files-for-test.ts';
 
 const quiet = (): void => undefined;
-export const aReceiver = async (naming?: SubjectNaming) => {
+export const aReceiver = async (naming: SubjectNaming = { kind: 'code' }) => {
   const { folder, remove } = await aFolder();
-  const open = (subjects: SubjectNaming | undefined) => openStore(folder, { subjects, ...copiedIn(folder) });
+  const open = (subjects: SubjectNaming) => openStore(folder, { subjects, ...copiedIn(folder) });
   let store = await open(naming);
   onTestFinished(() => store.close().then(remove));
   const fileOf = async (text: string) => {

@@ -63,6 +63,7 @@ export const openStore = async (folder: string, more: Partial<StoreOptions> = {}
     httpfs: await httpfsExtension(),
     catalogue: CATALOGUE,
     domains: [DOMAIN],
+    subjects: { kind: 'code' },
     threads: 1,
     memoryLimitBytes: 512 * 1024 * 1024,
     ...more,

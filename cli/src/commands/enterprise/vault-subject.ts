@@ -54,6 +54,12 @@ export const vaultErase = vaultCommand({
   },
 });
 
+export const vaultErasures = vaultCommand({
+  verb: 'erasures',
+  about: 'Lists the subjects who no longer count, because somebody was erased under a near spelling of their name.',
+  run: (_invocation, vault) => vault.call(),
+});
+
 export const vaultKey = vaultCommand({
   verb: 'key',
   usage: ['--subject SUBJECT --key HEX [--remove]'],

@@ -47,6 +47,7 @@ export const forOwners: readonly ListedCommand[] = [
   listed('vault subject', vaultSubject, 'show what a Vault holds about a person, and who used it'),
   listed('vault consent', vaultSubject, "record a person's consent or revocation"),
   listed('vault erase', vaultSubject, "erase a person's data"),
+  listed('vault erasures', vaultSubject, 'list the erasures that wait for your decision'),
   listed('vault key', vaultSubject, 'let a key sign for a person'),
   listed('vault document', vaultSubject, "add, read or remove a person's document"),
   listed('vault documents', vaultSubject, "list a person's documents"),

@@ -44,6 +44,13 @@ export type UnmatchedCount = Omit<RejectedRows, 'expected'>;
 export interface StagedFile {
   /** For consents: selects (number, usage) of the decisions that only their file or folder dates. */
   readonly datedByFile?: string | undefined;
+  /** For consents: the mapping declares that any other time is that of the person's own act. */
+  readonly hasTimesOfActs?: boolean;
+  /**
+   * For consents with a column of ends: selects (number, usage, ends, is_only_end). `ends` is a time to come in
+   * milliseconds, or NULL. A row that states nothing but its end is staged as a revocation, and has `is_only_end`.
+   */
+  readonly ends?: string | undefined;
   readonly rows: bigint;
   /** The approximate number of subjects. */
   readonly subjects: number;

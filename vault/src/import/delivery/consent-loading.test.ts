@@ -4,6 +4,7 @@ import type { StagedFile } from '@scs/ingest/staging';
 import { addDomain } from '../../store/database/schema.ts';
 import { CONSENTING } from '../../store/subjects/consents.ts';
 import { saveNaming } from '../../store/subjects/spellings.ts';
+import { journalTwins } from '../../store/subjects/twin-search.ts';
 import { hashOf, rolledBackTables, SUBJECT_KEY } from '../../testing/subject-tables.ts';
 import { loadConsents } from './consents.ts';
 import { identifyStaged } from './staged-people.ts';
@@ -14,6 +15,7 @@ const FILE: Omit<StagedFile, 'rows'> = {
   subjects: 1,
   fields: [{ name: 'subject', from: 'who', kind: 'name', markers: [] }],
   tidied: false,
+  hasTimesOfActs: true,
   computed: [],
   losses: [],
   reread: [],
@@ -36,7 +38,9 @@ const load = async (...rows: string[]) => {
   );
   const staged = await identifyStaged(sql, { ...FILE, rows: BigInt(rows.length) }, SUBJECT_KEY);
   const step = { sql, staged, subjectKey: SUBJECT_KEY, id: 1n, seen: { domain: '', digest: '' }, again: false };
-  return loadConsents({ ...step, progress: () => undefined }, NOW);
+  const loaded = await loadConsents({ ...step, lastAccount: 0n, progress: () => undefined }, NOW);
+  await journalTwins(sql, SUBJECT_KEY, { named: 'FROM subjects' });
+  return { ...loaded, notes: [...loaded.notes, ...(await loaded.laterNotes!())] };
 };
 const addCustomers = async (...names: string[]): Promise<void> => {
   await addSubjects(names);
@@ -128,18 +132,20 @@ test("a subject's own revocation keeps out their grants of that usage, and nothi
   expect(await added()).toEqual(['ann marketing false 5', 'ann training true 5', 'bob marketing true 5']);
 });
 
-test('a code in another letter case means the known subject only if it does nothing but revoke', async () => {
-  await addCustomers('ann', 'bob', 'cem ', 'dan', 'DAN');
-  await insert({ spellings: "(3, 'cem ', 'cem', false)" });
-  const { notes } = await load(no('ANN'), no('BOB', 4), yes('BOB'), no('CEM'), no('DAN'));
-  expect(await lines('SELECT id, granted FROM consents')).toEqual([
-    '1 false',
-    '3 false',
-    '5 false',
-    '6 false',
-    '6 true',
-  ]);
-  expect(notes[0]?.text).toMatch(/^2 subjects differ from known ones in letter case alone/);
+test('a revocation without records is stored under its own name, and a note says that it reaches a twin', async () => {
+  await addCustomers('42', '7');
+  await insert({ consents: "SELECT id, 'marketing', true, 1 FROM subjects" });
+  const { notes } = await load(no('7', 0), no('0042'));
+  expect([await added(), await consenting()]).toEqual([['0042 marketing false 5', '7 marketing false 0'], ['7']]);
+  expect(notes.at(-1)?.text).toMatch(/^1 revocation, in row 2, .* applies to a subject with a near spelling/);
+});
+
+test('a revocation without a time is no repeat if a twin has granted since', async () => {
+  await addCustomers('42');
+  await load(no('0042'), yes('42', 6));
+  await sql.run('DROP VIEW staged; DROP TABLE checked');
+  await load(no('0042', NOW));
+  expect(await consenting()).toEqual([]);
 });
 
 test('a revocation that may mean either of two codes reaches both', async () => {
@@ -156,13 +162,11 @@ test('a Vault of addresses keeps apart two mailboxes that SQL would fold', async
   expect(await added()).toEqual(['İ@x.org marketing false 5']);
 });
 
-test("a grant that arrives after a twin's later revocation is revoked, in the journal too", async () => {
+test("a grant that arrives after a twin's later revocation does not count", async () => {
   await addCustomers('ann@x.org', 'Ann@x.org');
-  await insert({ consents: "(2, 'marketing', false, 9), (2, 'training', false, 9)" });
-  const loaded = await load(yes('ann@x.org'), yes('ann@x.org', 5, 'training'));
-  expect(loaded).toMatchObject({ rows: 2n, notes: like(/^1 subjects are revoked, .* another spelling/) });
-  expect(await consenting()).toEqual([]);
-  expect(await added()).toContain('ann@x.org marketing false 9');
+  await insert({ consents: "(2, 'marketing', false, 9)" });
+  await load(yes('ann@x.org'));
+  expect([await added(), await consenting()]).toEqual([['ann@x.org marketing true 5'], []]);
 });
 
 test.each(['guest', '+1 555 0132'])('a Vault of phone numbers counts the lost revocations of %s', async (name) => {
@@ -195,5 +199,5 @@ test.each([
   ['A.nn@gmail.com', 'ann@gmail.com', /^1 subject .* spec.subjects to \{ kind: email \}/],
 ])('a grant of %s beside the records of %s gets advice', async (written, known, advice) => {
   await addCustomers(known);
-  expect((await load(yes(written))).notes).toEqual(like(/^1 of 1 subject /, advice));
+  expect((await load(yes(written))).notes).toEqual(like(advice));
 });

@@ -12,6 +12,7 @@ import type { Sql } from '../../store/database/database.ts';
 import { recordsTable, storedDomains } from '../../store/database/schema.ts';
 import { LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
 import { namingOf } from '../../store/subjects/spellings.ts';
+import { twinPairsSql } from '../../store/subjects/twins.ts';
 
 /** The words that follow a count of one, and those that follow any other count. */
 type Wording = readonly [one: string, many: string];
@@ -64,14 +65,13 @@ const overruledNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   return [...dated, ...undated];
 };
 
-/** Builds the SQL of a name without letter case, punctuation, leading zeros or a final ".0". */
-const bare = (name: string): string => `ltrim(regexp_replace(lower(${name}), '\\.0$|[^\\pL\\pN]', '', 'g'), '0')`;
+const WITH_TWIN = `(FROM ${twinPairsSql('true')} WHERE has_records)`;
 
-/** Points out the `strangers` whose names are nearly those of known subjects. */
+/** Points out the `strangers` whose grants may be meant for subjects with records. */
 const similarNameNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   const [similar] = await sql.rows(
-    `SELECT count(*) AS subjects, min(name) AS name FROM strangers
-             SEMI JOIN (SELECT ${bare('subject')} AS bare FROM subjects ANTI JOIN strangers USING (id)) ON bare = ${bare('name')}`,
+    `SELECT count(*) AS subjects, min(name) AS name FROM strangers SEMI JOIN ${WITH_TWIN} USING (id)
+       WHERE id IN (SELECT id FROM consents WHERE granted)`,
   );
   if (!similar || similar['subjects'] === 0n) return [];
   const kind = guessSubjectKind(String(similar['name']));
@@ -86,7 +86,7 @@ const similarNameNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   ]);
   const note = importNote('similar-names');
   return [
-    note`${count} ${differ} only in letter case, punctuation or leading zeros; if they are the same people, ${remedy}, and import the consents again`,
+    note`${count} ${differ} only in letter case, punctuation or leading zeros, and a grant does not reach that far; if they are the same people, ${remedy}, and import the consents again`,
   ];
 };
 
@@ -99,25 +99,36 @@ const strangerNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE strangers AS SELECT DISTINCT id, name FROM people ${withoutRecords.join(' ')}`,
   );
-  const strangers = await sql.countRows('strangers');
-  if (strangers === 0n) return [];
+  if (!(await sql.hasRows('strangers'))) return [];
+  const strangers = await sql.countRows(`strangers ANTI JOIN ${WITH_TWIN} USING (id)`);
   const subjectCount = await sql.countRows('(SELECT DISTINCT id FROM people)');
   const strangersOf = ownerOnly(`${strangers} of `);
   const note = importNote('subjects-without-records');
   const subjects = worded(subjectCount, ['subject', 'subjects']);
   const have = worded(strangers, ['has', 'have']);
-  const summary = note`${strangersOf}${subjectCount} ${subjects} ${have} no records here, so their consents match nobody yet`;
+  const summary =
+    strangers === 0n
+      ? []
+      : [note`${strangersOf}${subjectCount} ${subjects} ${have} no records here, so their consents match nobody yet`];
   const revocations = await revocationNote(
     sql,
-    'revocations SEMI JOIN strangers USING (id)',
+    `revocations SEMI JOIN strangers USING (id) ANTI JOIN ${WITH_TWIN} USING (id)`,
     'revocations-of-strangers',
     [
       'names a subject without records here; it is kept, but stops nobody whose records have another name',
       'name subjects without records here; they are kept, but stop nobody whose records have another name',
     ],
   );
-  const similarNames = await similarNameNotes(sql);
-  return [summary, ...revocations, ...similarNames];
+  const ofTwins = await revocationNote(
+    sql,
+    `revocations SEMI JOIN strangers USING (id) SEMI JOIN ${WITH_TWIN} USING (id)`,
+    'revocations-of-twins',
+    [
+      'names a subject without records here, and applies to a subject with a near spelling of that name',
+      'name subjects without records here, and apply to subjects with near spellings of those names',
+    ],
+  );
+  return [...summary, ...revocations, ...ofTwins, ...(await similarNameNotes(sql))];
 };
 
 /**
@@ -127,6 +138,6 @@ const strangerNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
 export const idleConsentNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   const overruled = (await sql.hasRows('revocations')) ? await overruledNotes(sql) : [];
   const strangers = await strangerNotes(sql);
-  await sql.dropTables('strangers');
+  await sql.dropTables('strangers', 'revocations');
   return [...overruled, ...strangers];
 };

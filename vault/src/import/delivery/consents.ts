@@ -5,47 +5,21 @@
  * - `spoken` has the file's decisions (grants and revocations), by written name.
  * - `entries` has the same decisions by account. Those that are no repeats are stored.
  */
-import { importNote, type ImportNote } from '@scs/ingest';
-import { columnOf, stagedRowsSql, type UnmatchedCount } from '@scs/ingest/staging';
+import { importNote } from '@scs/ingest';
+import { columnOf, stagedRowsSql, type StagedFile, type UnmatchedCount } from '@scs/ingest/staging';
 import type { Sql } from '../../store/database/database.ts';
 import type { AccountRange } from '../../store/subjects/accounts.ts';
 import { addConsents, addedConsents, LATEST_CONSENT_SQL } from '../../store/subjects/consents.ts';
-import { unnamedMatchesSql } from '../../store/subjects/aliases.ts';
+import { changedEnds, storeEnds } from '../../store/subjects/consent-ends.ts';
 import { isAnyErased, LAST_ERASURES, STILL_ERASED } from '../../store/subjects/erasures.ts';
 import { enrol, IS_TWIN_OF_ERASED } from '../../store/subjects/people.ts';
-import { namingOf } from '../../store/subjects/spellings.ts';
-import { findCarriedRevocations } from '../../store/subjects/twins.ts';
+import { twinPairsSql } from '../../store/subjects/twins.ts';
 import { idleConsentNotes, lostRevocationNotes } from './consent-notes.ts';
 import type { ImportStep, Loaded } from './import-request.ts';
 import { countLeftOut } from './staged-people.ts';
 import { dropUndatedRepeats, dropUndatedRepeatsOfRefused, type UndatedDelivery } from './undated-revocations.ts';
 import { dueDeliveries } from '../../store/imports/refused-deliveries.ts';
 
-/**
- * A name that only revokes, and differs from a known subject's in letter case alone, means that
- * subject. It gets no account of its own, unless it may mean several subjects, or one whom a
- * restore has left without a name. `carryRevocations` then revokes all of them.
- */
-const applyToOtherCase = async (sql: Sql, subjectKey: string): Promise<readonly ImportNote[]> => {
-  if (!(await sql.hasRows('people WHERE id IS NULL'))) return [];
-  const revokers = '(FROM people WHERE id IS NULL AND written NOT IN (SELECT written FROM spoken WHERE granted))';
-  if ((await namingOf(sql)).kind !== 'code' || !(await sql.hasRows(revokers))) return [];
-  // `p` has the unknown names that only revoke, except those that may mean a nameless account. `s`
-  // has the known names and their other spellings. A name gets an ID if it matches exactly one.
-  const count = await sql.bigint(
-    `UPDATE people SET id = t.id FROM (
-       SELECT written, min(s.id) AS id FROM (FROM ${revokers} ANTI JOIN ${unnamedMatchesSql(revokers, 'code')} USING (name)) p
-       JOIN (SELECT id, subject FROM subjects UNION ALL SELECT id, name FROM spellings) s ON lower(s.subject) = lower(p.name)
-       GROUP BY written HAVING count(DISTINCT s.subject) = 1) t
-     WHERE people.written = t.written`,
-    { subjectKey },
-  );
-  if (count === 0n) return [];
-  const note = importNote('other-case-revoked');
-  return [
-    note`${count} subjects differ from known ones in letter case alone, and their revocations are applied to those`,
-  ];
-};
 /**
  * Deletes decisions from `spoken`, and counts them. `condition` is a table with the alias `e` and a
  * WHERE clause, in which `s` is the decision.
@@ -68,59 +42,42 @@ const areGrantsDue = async (sql: Sql): Promise<boolean> => (await dueDeliveries(
 /**
  * Deletes the repeated decisions from `entries`, and returns their number. A nightly export repeats
  * all decisions. A revocation without a time is dated `now`, and is a repeat if the subject's last
- * decision revokes already, and no grant is still due.
+ * decision revokes already, no twin has granted since, and no grant is still due.
  */
 const dropRepeats = async (sql: Sql, now: number, grantsDue: boolean): Promise<bigint> => {
   const exactRepeats = await sql.deleteRows(
     'entries e WHERE EXISTS (FROM consents c WHERE c.id = e.id AND c.usage = e.usage AND c.time = e.time AND c.granted = e.granted)',
   );
   if (grantsDue || !(await sql.hasRows(`entries WHERE time = ${now} AND NOT granted`))) return exactRepeats;
-  const revoked = `SELECT id, usage FROM (FROM consents UNION ALL BY NAME FROM entries WHERE time < ${now})
+  const ofTwins = `SELECT twin AS id, usage, granted, time FROM ${twinPairsSql('true')} JOIN consents USING (id) WHERE granted`;
+  const revoked = `SELECT id, usage FROM (FROM consents UNION ALL ${ofTwins} UNION ALL BY NAME FROM entries WHERE time < ${now})
     GROUP BY id, usage HAVING NOT ${LATEST_CONSENT_SQL}`;
   const undatedRepeats = await sql.deleteRows(
     `entries e WHERE time = ${now} AND NOT granted AND EXISTS (FROM (${revoked}) r WHERE r.id = e.id AND r.usage = e.usage)`,
   );
   return exactRepeats + undatedRepeats;
 };
-/** Applies revocations to the accounts that have another spelling of the revoker's name. */
-export const carryRevocations = async (sql: Sql, subjectKey: string): Promise<readonly ImportNote[]> => {
-  if (!(await sql.hasRows('consents WHERE NOT granted'))) return [];
-  await findCarriedRevocations(sql, subjectKey, 'entries');
-  const count = await sql.countRows('(SELECT DISTINCT id FROM carried)');
-  await addConsents(sql, 'carried');
-  await sql.run('INSERT INTO entries BY NAME SELECT id, usage, granted, time FROM carried');
-  await sql.dropTables('carried');
-  if (count === 0n) return [];
-  const note = importNote('revocations-carried');
-  return [note`${count} subjects are revoked, because they revoked under another spelling of their name`];
-};
 
-/** If a file gives this many people's grants one and the same time, that is the time of the export. */
-const PEOPLE_OF_AN_EXPORT = 10;
-/** Builds a condition that holds if the grant `s` is dated by its file, and not by the person's act. */
-const lacksOwnTimeSql = async ({ sql, staged: { datedByFile } }: ImportStep): Promise<string> => {
-  const hasOneTime = await sql.hasRows(
-    `(SELECT 1 FROM spoken WHERE granted HAVING min(time) = max(time) AND count(DISTINCT written) >= ${PEOPLE_OF_AN_EXPORT})`,
-  );
-  if (hasOneTime) return 'true';
+/** Builds a condition that holds unless the mapping declares the time of the grant `s` to be that of the person's act. */
+const lacksOwnTimeSql = ({ datedByFile, hasTimesOfActs }: StagedFile): string => {
+  if (!hasTimesOfActs) return 'true';
   return datedByFile ? `(s.number, s.usage) IN (SELECT (number, usage) FROM ${datedByFile})` : 'false';
 };
 
 /**
  * Leaves out the decisions that could never count, so that the Vault keeps no trace of them:
  * - any decision from before the person's last erasure;
- * - an erased person's grant that only its file or folder dates, because an export that has not heard
+ * - an erased person's grant that is not dated by her own act, because an export that has not heard
  *   of the erasure gets a new date every night;
  * - a grant under another letter case of an erased code, which may be another person's;
  * - a grant that the person has revoked herself, which includes her own erasure.
  */
-const dropOverruled = async (step: ImportStep): Promise<readonly UnmatchedCount[]> => {
-  const { sql, staged } = step;
+const dropOverruled = async ({ sql, staged }: ImportStep): Promise<readonly UnmatchedCount[]> => {
   const mayOverrule = (await isAnyErased(sql)) || (await sql.hasRows('own_revocations'));
   if (!mayOverrule) return [];
   const isRevoked = 'EXISTS (FROM own_revocations r WHERE r.id = e.id AND r.usage = s.usage)';
   const isOfTwin = `s.written IN (SELECT written FROM people WHERE ${IS_TWIN_OF_ERASED})`;
-  const staysErased = `${await lacksOwnTimeSql(step)} OR ${isOfTwin} OR (${isRevoked} AND e.id IN ${STILL_ERASED})`;
+  const staysErased = `${lacksOwnTimeSql(staged)} OR ${isOfTwin} OR (${isRevoked} AND e.id IN ${STILL_ERASED})`;
   const erased = `${LAST_ERASURES} e WHERE (s.time <= e.time OR (s.granted AND (${staysErased})))`;
   const erasedCounts = await dropDecisions(sql, erased, columnOf(staged, 'time'), 'Erased');
   const revoked = 'own_revocations e WHERE s.granted AND s.usage = e.usage';
@@ -136,17 +93,33 @@ const keepErasedNameless = (sql: Sql, returning: string): Promise<void> =>
 
 /** Creates `spoken`, with those of the file's decisions that nothing overrules. */
 const selectDecisions = async (step: ImportStep): Promise<Pick<Loaded, 'notes' | 'unmatched'>> => {
-  const { sql, staged, subjectKey } = step;
+  const { sql, staged } = step;
   const isAnyUnfit = staged.losses.length > 0 || staged.impossible !== undefined;
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE spoken AS SELECT number, written, usage, state = 'granted' AS granted, epoch_ms(time) AS time
        FROM ${stagedRowsSql(staged)} ${isAnyUnfit ? 'SEMI JOIN people USING (written)' : ''}`,
   );
-  const notes = [...(await lostRevocationNotes(sql, staged)), ...(await applyToOtherCase(sql, subjectKey))];
+  const notes = await lostRevocationNotes(sql, staged);
   const unmatched = await dropOverruled(step);
   if (unmatched.length > 0) await sql.run('DELETE FROM people WHERE written NOT IN (SELECT written FROM spoken)');
   return { notes, unmatched };
 };
+/** Stores the ends that the file states, and counts the changes. Rows that state nothing else leave `entries`. */
+const enterEnds = async ({ sql, staged: { ends } }: ImportStep, mayExtend: boolean): Promise<bigint> => {
+  if (!ends) return 0n;
+  const stated = `(SELECT id, usage, if(granted, time, ends) AS since, ends
+    FROM entries JOIN ${ends} USING (number, usage) WHERE granted OR is_only_end)`;
+  const count = await storeEnds(sql, stated, mayExtend);
+  await sql.deleteRows(
+    `entries e USING ${ends} d WHERE d.number = e.number AND d.usage = e.usage AND is_only_end AND NOT granted`,
+  );
+  return count;
+};
+const journaledOf = async function* (sql: Sql, accounts: AccountRange, ends: bigint): AsyncGenerator<object, void> {
+  yield* addedConsents(sql, 'entries', accounts);
+  yield* changedEnds(sql, ends);
+};
+
 /** Turns `spoken` into `entries`, which name accounts. Returns the new accounts. */
 const enterDecisions = async (
   { sql, staged, subjectKey }: ImportStep,
@@ -165,10 +138,11 @@ const enterDecisions = async (
 };
 
 export const loadConsents = async (step: ImportStep, now: number, undated?: UndatedDelivery): Promise<Loaded> => {
-  const { sql, subjectKey } = step;
-  const { unmatched, notes: selectionNotes } = await selectDecisions(step);
+  const { sql } = step;
+  const { unmatched, notes } = await selectDecisions(step);
   await keepErasedNameless(sql, 'granted');
   const accounts = await enterDecisions(step, undated);
+  const ends = await enterEnds(step, true);
   await sql.run(
     'CREATE OR REPLACE TEMP TABLE revocations AS SELECT number, id, usage, is_undated FROM entries WHERE NOT granted',
   );
@@ -176,8 +150,6 @@ export const loadConsents = async (step: ImportStep, now: number, undated?: Unda
   const duplicates = undatedRepeats + (await dropRepeats(sql, now, await areGrantsDue(sql)));
   const rows = await sql.countRows('entries');
   await addConsents(sql, 'entries');
-  const notes = [...selectionNotes, ...(await carryRevocations(sql, subjectKey)), ...(await idleConsentNotes(sql))];
-  await sql.dropTables('revocations');
   return {
     rows,
     duplicates,
@@ -185,13 +157,14 @@ export const loadConsents = async (step: ImportStep, now: number, undated?: Unda
     deleted: 0n,
     unmatched,
     notes,
-    journaled: addedConsents(sql, 'entries', accounts),
+    laterNotes: () => idleConsentNotes(sql),
+    journaled: journaledOf(sql, accounts, ends),
   };
 };
 
-/** Stores the valid revocations of a refused file, and none of its grants. */
+/** Stores the valid revocations and ends of a refused file, and none of its grants. */
 export const loadRevocations = async (step: ImportStep, now: number, undated?: UndatedDelivery): Promise<Loaded> => {
-  const { sql, seen, subjectKey } = step;
+  const { sql, seen } = step;
   await selectDecisions(step);
   // Forget the people who only grant, if they have no account or a nameless one (`spelling` is
   // set). Their grants are not stored, so the Vault has no reason to learn their names.
@@ -200,6 +173,7 @@ export const loadRevocations = async (step: ImportStep, now: number, undated?: U
   );
   await keepErasedNameless(sql, 'false');
   const accounts = await enterDecisions(step, undated);
+  const ends = await enterEnds(step, false);
   const undatedRepeats = undated ? await dropUndatedRepeatsOfRefused(sql, undated, seen.digest) : 0n;
   await sql.deleteRows('entries WHERE granted');
   const duplicates = undatedRepeats + (await dropRepeats(sql, now, true));
@@ -209,15 +183,14 @@ export const loadRevocations = async (step: ImportStep, now: number, undated?: U
     importNote(
       'only-revocations-stored',
     )`the file is refused, but ${valid} revocations in its valid rows are stored; its other rows wait for a corrected file`,
-    ...(await carryRevocations(sql, subjectKey)),
   ];
   return {
-    rows: await sql.countRows('entries'),
+    rows: ends + (await sql.countRows('entries')),
     duplicates,
     replaced: 0n,
     deleted: 0n,
     unmatched: [],
     notes: valid > 0n ? notes : [],
-    journaled: addedConsents(sql, 'entries', accounts),
+    journaled: journaledOf(sql, accounts, ends),
   };
 };

@@ -5,15 +5,9 @@
  */
 import type { ConsentKind } from '@scs/protocol/resources';
 import { importNote } from '@scs/ingest';
-import {
-  addConsents,
-  addedConsents,
-  GROUND_TIME,
-  LATEST_CONSENT_SQL,
-  objectionsSql,
-} from '../../store/subjects/consents.ts';
+import { addConsents, addedConsents, GROUND_TIME, objectionsSql } from '../../store/subjects/consents.ts';
 import { enrol } from '../../store/subjects/people.ts';
-import { carryRevocations } from './consents.ts';
+import { everErasedSql, mayHaveNoSql, wishesSql } from '../../store/subjects/wishes.ts';
 import type { ImportStep, Loaded } from './import-request.ts';
 import { leaveOut } from './staged-people.ts';
 import type { Sql } from '../../store/database/database.ts';
@@ -31,32 +25,26 @@ const askedSql = (people: string, usages: Ground['usages']): string =>
   `(SELECT DISTINCT id, usage FROM ${people}, unnest(['${usages.join("', '")}']) u(usage))`;
 /** Selects (id, usage): the usages on which these people have no decision. */
 const undecidedSql = (people: string, usages: Ground['usages']): string =>
-  `${askedSql(people, usages)} ANTI JOIN consents USING (id, usage)`;
+  `${askedSql(people, usages)} ANTI JOIN ${wishesSql('true')} USING (id, usage)`;
+const MAY_OBJECT = `id IN ${mayHaveNoSql('true')}`;
 
 /** Grants the usages to those in the temporary table `people` who never decided on them, and object to no other. */
-const grantToUndecided = async (
-  sql: Sql,
-  subjectKey: string,
-  ground: Ground,
-  accounts: AccountRange,
-): Promise<Loaded> => {
+const grantToUndecided = async (sql: Sql, ground: Ground, accounts: AccountRange): Promise<Loaded> => {
   const { basis, usages } = ground;
   const time = BigInt(ground.time);
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE entries AS SELECT id, usage, true AS granted, ${GROUND_TIME}::BIGINT AS time
        FROM ${undecidedSql('people', usages)}`,
   );
-  const objecting = `entries WHERE id IN (SELECT id FROM ${objectionsSql('id IN (SELECT id FROM consents WHERE NOT granted)')})`;
+  const objecting = `entries WHERE id IN (SELECT id FROM ${objectionsSql(MAY_OBJECT)})`;
   const objectors = await sql.countRows(`(SELECT DISTINCT id FROM ${objecting})`);
   if (objectors > 0n) await sql.deleteRows(objecting);
   await addConsents(sql, 'entries');
   await sql.run('INSERT INTO grounds SELECT id, usage, $basis, $time::BIGINT FROM entries', { basis, time });
   const rows = await sql.countRows('entries');
 
-  // A subject may have revoked under another spelling of their name.
-  const carried = await carryRevocations(sql, subjectKey);
   const revoked = await sql.countRows(
-    `(SELECT DISTINCT id FROM consents SEMI JOIN ${askedSql('people', usages)} USING (id, usage) GROUP BY id, usage HAVING NOT ${LATEST_CONSENT_SQL})`,
+    `(SELECT DISTINCT id FROM ${wishesSql(MAY_OBJECT)} SEMI JOIN ${askedSql('people', usages)} USING (id, usage) GROUP BY id, usage HAVING max(moment) % 2 = 1)`,
   );
   const journaled = async function* (): AsyncGenerator<object, void> {
     for await (const part of addedConsents(sql, 'entries', accounts)) yield { ...part, ground: { basis, time } };
@@ -73,7 +61,6 @@ const grantToUndecided = async (
       ...(objectors > 0n
         ? [importNote('grants-withheld')`${objectors} subjects object to another usage, and get no grant`]
         : []),
-      ...carried,
     ],
     journaled: journaled(),
   };
@@ -82,8 +69,8 @@ const grantToUndecided = async (
 /** Grants the usages to the file's known subjects who never decided on them, nor were erased. */
 export const loadGrants = async ({ sql, staged, subjectKey }: ImportStep, ground: Ground): Promise<Loaded> => {
   await sql.run('DELETE FROM people WHERE id IS NULL');
-  const unmatched = await leaveOut(sql, staged, 'id IN (SELECT id FROM erasures)', 'Erased');
-  const granted = await grantToUndecided(sql, subjectKey, ground, await enrol(sql, subjectKey, staged.subjects));
+  const unmatched = await leaveOut(sql, staged, `id IN ${everErasedSql('true')}`, 'Erased');
+  const granted = await grantToUndecided(sql, ground, await enrol(sql, subjectKey, staged.subjects));
   const note = importNote('grants-withheld');
   const erased = unmatched.map(({ rows }) => note`${Number(rows)} rows are of erased subjects, who get no grant`);
   return { ...granted, unmatched, notes: [...granted.notes, ...erased] };

@@ -28,6 +28,7 @@ import type { Sql } from '../../store/database/database.ts';
 import { missingImports, type JournaledDelivery, type LostImport } from '../../store/imports/lost-imports.ts';
 import { forgetTakeBack } from '../../store/imports/take-back.ts';
 import { appendEntries, appendJournal } from '../../store/journaling/table.ts';
+import { lastAccount } from '../../store/subjects/accounts.ts';
 import { journalNamesOfImport } from '../../store/subjects/naming.ts';
 import { recordSeen, type SeenFile } from '../../store/subjects/erasures.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
@@ -38,6 +39,7 @@ import { nextImportId, recordReport } from '../report.ts';
 import { NOTHING, type ImportResult, type Progress } from './delivery.ts';
 import { fileStatusOf } from './file-status.ts';
 import type { ImportRequest, ImportStep, Loaded } from './import-request.ts';
+import { refusalForKind } from './names-without-kind.ts';
 import { identifyStaged } from './staged-people.ts';
 
 /** The words with which an import's progress says that each of its steps begins. */
@@ -60,6 +62,7 @@ interface Attempt extends Pick<ImportStep, 'seen' | 'subjectKey' | 'progress'> {
   /** Throws ImportError FileChanged if the file is no longer the one that was hashed. */
   readonly ensureSame: () => Promise<void>;
   readonly ragged: RaggedRows;
+  readonly hasKind: boolean;
 }
 interface Accepted extends Pick<Loaded, 'notes'> {
   readonly result: ImportResult;
@@ -131,7 +134,7 @@ const recordRefused = async (
   const { kind, name: file, origin, reading } = request;
   const { journaled, ...result } = loaded;
   for await (const part of journaled) await appendJournal(sql, kind, { ...seen, ...part, more: true });
-  await journalNamesOfImport(sql, subjectKey);
+  await journalNamesOfImport(sql, subjectKey, step.lastAccount);
   const read = rowsRead(staged) + raggedRows;
   const imported = { id, time: Date.now(), kind, ...seen, file, source: origin?.name ?? '', reading, read };
   await recordReport(
@@ -186,21 +189,23 @@ const deliveryOf = (
   return delivery;
 };
 
-/** Journals the import, drops its staged rows, and marks the file as imported. */
+/** Journals the import, drops its staged rows, and marks the file as imported. Returns all of the loader's notes. */
 const journalImport = async (
   step: ImportStep,
   request: ImportRequest,
-  { journaled }: Loaded,
+  { journaled, notes, laterNotes }: Loaded,
   delivery: JournaledDelivery,
-): Promise<void> => {
+): Promise<readonly ImportNote[]> => {
   const { sql, seen, staged, subjectKey } = step;
   const { kind, domain } = request;
   const common = kind === 'records' ? { ...seen, delivery } : seen;
   const { sequence } = await appendEntries(sql, kind, withMore(journaled, common));
-  if (namesPeople(staged.fields)) await journalNamesOfImport(sql, subjectKey);
+  if (namesPeople(staged.fields)) await journalNamesOfImport(sql, subjectKey, step.lastAccount);
+  const later = (await laterNotes?.()) ?? [];
   await unstage(sql);
   await saveLocalCounts(sql, domain, staged.local);
   await recordImported(sql, request, seen, sequence);
+  return [...notes, ...later];
 };
 
 /** Adds up what staging and loading found, and stores that as the import's report. */
@@ -212,7 +217,7 @@ const reportImport = async (
 ): Promise<Accepted> => {
   const { sql, id, seen, staged } = step;
   const { kind, reading, supersedes } = request;
-  const { journaled: _journaled, source: _source, days, ...counts } = loaded;
+  const { journaled: _journaled, laterNotes: _later, source: _source, days, ...counts } = loaded;
   const { notes } = loaded;
   const { findings } = staged;
   const warning = notes.find(({ code }) => code === 'size-band-nearly-full')?.logged;
@@ -268,8 +273,19 @@ const importInTransaction = async (sql: Sql, table: FileTable, attempt: Attempt)
   const returning = missing.find(({ digest }) => digest === seen.digest);
   const checked = await request.stage(sql, table);
   const staged = await withFormatErrors(file, () => identifyStaged(sql, checked, subjectKey));
-  const step = { sql, id: await nextImportId(sql), seen, staged, subjectKey, progress };
-  const refusal = ragged.firstFault ?? refusalForLosses(staged.losses, Number(staged.rows), rules.unmatched);
+  const step = {
+    sql,
+    id: await nextImportId(sql),
+    lastAccount: await lastAccount(sql),
+    seen,
+    staged,
+    subjectKey,
+    progress,
+  };
+  const refusal =
+    ragged.firstFault ??
+    refusalForLosses(staged.losses, Number(staged.rows), rules.unmatched) ??
+    (attempt.hasKind ? undefined : await refusalForKind(sql, staged));
   const ofFile = [...(request.notes ?? []), ...staged.notes];
   const withAllCauses = <E>(error: E): E =>
     request.kind === 'records' ? withFurtherCauses(error, ofFile, rules) : error;
@@ -282,8 +298,8 @@ const importInTransaction = async (sql: Sql, table: FileTable, attempt: Attempt)
   );
   if (request.isRehearsal) throw new Rehearsed('FileInDoubt', 'the import was only rehearsed');
   const delivery = deliveryOf(request, loaded, returning);
-  await journalImport(step, request, loaded, delivery);
-  const accepted = await reportImport(step, request, loaded, delivery);
+  const notes = await journalImport(step, request, loaded, delivery);
+  const accepted = await reportImport(step, request, { ...loaded, notes }, delivery);
   if (returning) await assertReturnsInOrder(sql, returning, delivery.corrects);
   return accepted;
 };
@@ -337,11 +353,10 @@ export const importOnce = async (
   );
 
   const status = await store.database.read((sql) => fileStatusOf(sql, request, seen));
+  const attempt = { request, seen, subjectKey, progress, ensureSame, hasKind: store.hasKind, ragged: new RaggedRows() };
   const { result, notes } =
     status === 'new'
-      ? await storeFile(store, { request, seen, subjectKey, progress, ensureSame, ragged: new RaggedRows() }).catch(
-          unlessRehearsed,
-        )
+      ? await storeFile(store, attempt).catch(unlessRehearsed)
       : await skipFile(store, request, status === 'taken back');
 
   if (status === 'done' && rules.sheet !== undefined)

@@ -15,6 +15,8 @@ export interface ImportStep {
   readonly sql: Sql;
   /** The ID of this import's report. */
   readonly id: bigint;
+  /** The last account before this import. */
+  readonly lastAccount: bigint;
   /** The table and the digest by which the Vault recognizes this file. */
   readonly seen: SeenFile;
   readonly staged: StagedFile;
@@ -24,6 +26,8 @@ export interface ImportStep {
 }
 export interface Loaded extends Omit<ImportResult, 'fresh' | 'notes'> {
   readonly notes: readonly ImportNote[];
+  /** Returns the notes that need the twins of the file's people, which are found after the journal has their accounts. */
+  readonly laterNotes?: () => Promise<readonly ImportNote[]>;
   /** The contents of the journal entries, in order. There is at least one. */
   readonly journaled: readonly object[] | AsyncIterable<object>;
   /** The name of the source that the records count for, if it is not the request's. */

@@ -8,6 +8,7 @@ import { applyTakeBack, importsBehind, type TakeBack } from '../../store/imports
 import { appendJournal } from '../../store/journaling/table.ts';
 import { beginLinking, followLinks } from '../../store/links/follow-links.ts';
 import { forgetOwnersFrom } from '../../store/links/revise-owners.ts';
+import { journalTwins, NO_NEW_NAMES } from '../../store/subjects/twin-search.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 import { isTableReadName, sourceNameOf, type Progress } from './delivery.ts';
 import { waiveTakenBack } from '../missing.ts';
@@ -132,6 +133,7 @@ const undo = async (store: VaultStore, sql: Sql, request: UndoRequest): Promise<
       : error;
   });
   await appendJournal(sql, 'undo', entry);
+  await journalTwins(sql, store.keys.subjectKey, NO_NEW_NAMES);
 
   const lostRepeats = await lostRepeatLines(sql, entry, removed);
   return [

@@ -119,7 +119,7 @@ const noteImported = async (
 };
 
 /** The letter keeps YAML from reading the ID as a number. */
-const idOf = (store: VaultStore, ...parts: readonly unknown[]): string =>
+export const idOf = (store: VaultStore, ...parts: readonly unknown[]): string =>
   `r${keyedHash(store, ...parts).slice(0, ID_DIGITS)}`;
 
 /** Returns the state of the file's debt, which an earlier attempt may have noted. */

@@ -15,6 +15,7 @@ import { JournalError, type AttachmentFiles } from '../../journal/copy.ts';
 import type { Sql } from '../database/database.ts';
 import { appendJournal } from '../journaling/table.ts';
 import { decryptFile, dropAttachments, encryptFile, newFileId } from '../personal-files.ts';
+import { nameCodeSql } from '../subjects/spellings.ts';
 import { CopiedReceipt, copyReceipt, restoreReceipt, type ReceiptPlaces } from './copied-receipt.ts';
 import { CopiedRows, copyRows, insertRows } from './copied-rows.ts';
 
@@ -94,6 +95,8 @@ export const replayAttachment = async (
   // `nameless` lists the accounts that lack their name. Any other account keeps the name it has.
   if ((await sql.deleteRows(`nameless WHERE id = ${entry.account}`)) > 0n) {
     await insertRows(sql, 'subjects', subjects);
+    // Attachments of format 10 and earlier have another `name_code`.
+    await sql.run(`UPDATE subjects SET name_code = ${nameCodeSql('subject')} WHERE id = ${entry.account}`);
     await insertRows(sql, 'spellings', spellings);
   }
   if (keys) {

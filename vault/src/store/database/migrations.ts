@@ -8,6 +8,7 @@ import { LOST_IMPORTS_MIGRATION } from '../imports/lost-imports-schema.ts';
 import { SEGMENTS_MIGRATION } from '../snapshots/segment-rows.ts';
 import { nameCodeSql } from '../subjects/spellings.ts';
 import { WHO_COUNTS_MIGRATION } from '../subjects/who-counts-schema.ts';
+import { WISHES_MIGRATION } from '../subjects/wishes-schema.ts';
 
 /**
  * The tables, by purpose:
@@ -17,8 +18,12 @@ import { WHO_COUNTS_MIGRATION } from '../subjects/who-counts-schema.ts';
  * - spellings: the subjects whose stored name is not their name's normal form, or leads elsewhere.
  * - nameless: the hashes that lead to an account without a name, after an erasure or a restore.
  * - aliases: the hashes by which other spellings find an account after a restore.
+ * - name_keys, twins: the accounts whose names may mean one person (`subjects/twins.ts`).
  * - awaited_erasures: the erasures that came while a restore had left accounts without names.
  * - consents: the consent history, which is never overwritten. `usage` may also be `matching`.
+ * - consent_ends: the times at which consents end by themselves.
+ * - files_to_reread: the sources' files of consents that were read before their ends were stored.
+ * - own_grants: the grants that subjects gave themselves, which end a twin's no.
  * - notices: the text that a subject saw before a grant of their own.
  * - grounds: the ground that the owner stated for a grant to a whole file, and when.
  * - bases, covered: the legal bases that the manifest's sources state, and each source's people.
@@ -285,6 +290,8 @@ export const migrations = [
   WALLETS_MIGRATION,
   // Format 10
   WHO_COUNTS_MIGRATION,
+  // Format 11
+  WISHES_MIGRATION,
 ] as const;
 
 type Statement = (typeof migrations)[number][number];

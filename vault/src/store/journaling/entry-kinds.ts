@@ -17,6 +17,8 @@ import { recordVerdicts } from '../receipts/verdicts.ts';
 import { forgetLostRecords, replayAliases } from '../subjects/aliases.ts';
 import { recordAwaitedErasure } from '../subjects/awaited-erasures.ts';
 import { recordBases, replayCovered } from '../subjects/bases.ts';
+import { replayEnds } from '../subjects/consent-ends.ts';
+import { replayTwins } from '../subjects/twins.ts';
 import { recordDueReads } from '../subjects/due-reads.ts';
 import { eraseAccount } from '../personal-data/erase.ts';
 import { forgetOwnRevocation } from '../subjects/decision-rows.ts';
@@ -219,6 +221,7 @@ export const ENTRY_KINDS: { readonly [K in Kind]: EntryDeclaration<EntryOf<K>> }
     restore: async (sql, entry, { sequence }) => {
       await replayAccounts(sql, entry.accounts);
       await replayConsents(sql, entry);
+      if (entry.ends !== undefined) await replayEnds(sql, entry.ends);
       if (entry.more) return;
       // The journal does not say which undated revocations this file had. The Vault forgets those
       // that it has seen, so that the revocations in the next file count as new.
@@ -232,7 +235,9 @@ export const ENTRY_KINDS: { readonly [K in Kind]: EntryDeclaration<EntryOf<K>> }
     restore: async (sql, entry) => {
       await replayAccounts(sql, entry.accounts);
       await forgetOwnRevocation(sql, entry.account, entry.usage);
-      if (!entry.granted) await sql.append('own_revocations', [[entry.account, entry.usage]]);
+      if (entry.granted) await sql.append('own_grants', [[entry.account, entry.usage, entry.time]]);
+      else await sql.append('own_revocations', [[entry.account, entry.usage]]);
+      for (const key of entry.keys) await sql.append('name_keys', [[entry.account, key]]);
       if (entry.notice !== undefined)
         await sql.append('notices', [[entry.account, entry.usage, entry.time, entry.notice]]);
       await sql.append('consents', [[entry.account, entry.usage, entry.granted, entry.time]]);
@@ -287,6 +292,7 @@ export const ENTRY_KINDS: { readonly [K in Kind]: EntryDeclaration<EntryOf<K>> }
     restore: (sql, entry, { sequence }) => recordAwaitedErasure(sql, entry, sequence),
   },
   aliases: { erasure: { keeps: 'name hashes' }, export: HASHES, restore: replayAliases },
+  twins: { erasure: { keeps: 'name hashes' }, export: HASHES, restore: replayTwins },
   'refused-delivery': { ...IMPERSONAL, restore: recordRefusedDelivery },
   'due-reads': { ...IMPERSONAL, restore: (sql, entry) => recordDueReads(sql, entry.reads) },
   reserve: { erasure: { keeps: 'spent budget' }, export: 'uses', restore: replayReserve },

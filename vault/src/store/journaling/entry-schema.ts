@@ -25,6 +25,7 @@ import { AwaitedErasure } from '../subjects/awaited-erasures.ts';
 import { BasesEntry, CoveredEntry } from '../subjects/bases.ts';
 import { DueReadsEntry } from '../subjects/due-reads.ts';
 import { Succession } from '../succession.ts';
+import { NameKey, TwinsEntry } from '../subjects/twins.ts';
 import { JoinBinding } from '../tasks/join-bindings.ts';
 import { TaskEvent } from '../tasks/task-events.ts';
 import { UseEntry } from '../uses/use-table.ts';
@@ -72,6 +73,7 @@ const CurrentEntry = z.discriminatedUnion('kind', [
     granted: z.boolean(),
     time: unsigned,
     notice: z.string().exactOptional(),
+    keys: z.array(NameKey).default([]),
   }),
   BasesEntry.extend({ kind: z.literal('bases') }),
   CoveredEntry.extend({ kind: z.literal('covered') }),
@@ -106,6 +108,7 @@ const CurrentEntry = z.discriminatedUnion('kind', [
   OfferEntry.extend({ kind: z.literal('offer') }),
   AwaitedErasure.extend({ kind: z.literal('awaited-erasure') }),
   AliasEntry.extend({ kind: z.literal('aliases') }),
+  TwinsEntry.extend({ kind: z.literal('twins') }),
   RefusedDelivery.extend({ kind: z.literal('refused-delivery') }),
   DueReadsEntry.extend({ kind: z.literal('due-reads') }),
   z.object({

@@ -12,6 +12,7 @@ import { journalRow } from './table.ts';
 import { JournalError } from '../../journal/copy.ts';
 import { firstWaiting, waitsAt } from './outbox.ts';
 import { declaredTables } from '../personal-data/tables.ts';
+import { forgetTwinSearch } from '../subjects/twin-search.ts';
 import { restoreEntry, type ReplayedRecords } from './entry-kinds.ts';
 
 export const isJournalLost = (sql: Sql): Promise<boolean> => sql.hasRows("meta WHERE key = 'journal/lost'");
@@ -76,5 +77,7 @@ export const replay = async (
   for (const [table, { restore }] of declaredTables(records.domains))
     if (restore === 'emptied') await sql.deleteRows(table);
   await restartNumbering(sql);
+  // A backup may have names that the Vault lacked when it searched for an account's twins.
+  await forgetTwinSearch(sql);
   return head;
 };

@@ -26,6 +26,8 @@ export const TABLES: Readonly<Record<TableName, TableDeclaration>> = {
   nameless: { erasure: { keeps: 'name hashes' }, export: HASHES, restore: 'journal' },
   awaited_erasures: { erasure: { keeps: 'name hashes' }, export: HASHES, restore: 'journal' },
   aliases: { erasure: BY_ID, export: HASHES, restore: 'journal' },
+  name_keys: { erasure: { keeps: 'name hashes' }, export: HASHES, restore: 'journal' },
+  twins: { erasure: { keeps: 'name hashes' }, export: BOOKKEEPING, restore: 'journal' },
   subjects: { erasure: BY_ID, export: 'subject', restore: 'attachments' },
   spellings: { erasure: BY_ID, export: { select: 'subject AS written, name', where: OWN }, restore: 'attachments' },
   subject_keys: { erasure: BY_ID, export: 'keys', restore: 'attachments' },
@@ -45,7 +47,14 @@ export const TABLES: Readonly<Record<TableName, TableDeclaration>> = {
   copied_bases: impersonal('journal'),
   covered: { erasure: BY_ID, export: 'history', restore: 'journal' },
   own_revocations: { erasure: { keeps: 'decisions' }, export: { select: 'usage', where: OWN }, restore: 'journal' },
+  own_grants: { erasure: BY_ID, export: 'history', restore: 'journal' },
+  consent_ends: {
+    erasure: BY_ID,
+    export: { select: "usage, strftime(epoch_ms(ends), '%Y-%m-%dT%H:%M:%S.%gZ') AS ends", where: OWN },
+    restore: 'journal',
+  },
   undated_revocations: { erasure: BY_ID, export: BOOKKEEPING, restore: 'backup' },
+  files_to_reread: impersonal('backup'),
   refused_deliveries: impersonal('journal'),
   refused_rows: { erasure: { keeps: 'refused rows' }, export: HASHES, restore: 'backup' },
 

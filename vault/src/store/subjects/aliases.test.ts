@@ -41,38 +41,33 @@ const STORED = CASES.flatMap(({ stored }) => stored);
 const namesFor = (act: string) => CASES.filter((each) => each.act === act).map(({ name }) => name);
 
 test.each([
-  ['no restore', () => Promise.resolve(), [false, true, true, true], []],
-  ['a restore', (vault: RestorableStore) => vault.restore(), [false, true, true, true], []],
+  ['no restore', () => Promise.resolve(), [false, true, true, true]],
+  ['a restore', (vault: RestorableStore) => vault.restore(), [false, true, true, true]],
   [
     "a restore from release 7's journal",
     (vault: RestorableStore) => vault.restore().then(() => dropAliases(vault)),
     [false, true, false, true],
-    // Nothing in that journal leads from `ab6` to `Ab6`.
-    ['Ab6'],
   ],
-])(
-  'C4: after %s, revocations and erasures reach the people that the manual names',
-  async (_, happen, known, missed) => {
-    const vault = await aRestorableStore();
-    await bring(vault, STORED);
-    await happen(vault);
-    for (const name of namesFor('revoke')) await revoke(vault, name);
-    await revokeByFile(vault, namesFor('file'));
-    const erased = [];
-    for (const name of namesFor('erase')) erased.push(await vault.store.erase(name));
-    await bring(vault, STORED);
+])('C4: after %s, revocations and erasures reach the people that the manual names', async (_, happen, known) => {
+  const vault = await aRestorableStore();
+  await bring(vault, STORED);
+  await happen(vault);
+  for (const name of namesFor('revoke')) await revoke(vault, name);
+  await revokeByFile(vault, namesFor('file'));
+  const erased = [];
+  for (const name of namesFor('erase')) erased.push(await vault.store.erase(name));
+  await bring(vault, STORED);
 
-    expect(erased).toEqual(known);
-    expect(await vault.consenting()).toEqual([...CASES.flatMap(({ left }) => left), ...missed].toSorted());
-    const addresses = "SELECT subject FROM subjects WHERE subject LIKE '%@%' ORDER BY 1";
-    expect(await vault.store.database.read((sql) => sql.texts(addresses))).toEqual([
-      'D@x.org',
-      'E@x.org',
-      'd@x.org',
-      'e@x.org',
-    ]);
-  },
-);
+  expect(erased).toEqual(known);
+  expect(await vault.consenting()).toEqual(CASES.flatMap(({ left }) => left).toSorted());
+  const addresses = "SELECT subject FROM subjects WHERE subject LIKE '%@%' ORDER BY 1";
+  expect(await vault.store.database.read((sql) => sql.texts(addresses))).toEqual([
+    'D@x.org',
+    'E@x.org',
+    'd@x.org',
+    'e@x.org',
+  ]);
+});
 
 test('C4: a revocation from before a restore reaches a person who comes after it', async () => {
   const vault = await aRestorableStore();
@@ -118,12 +113,8 @@ test('B8: the first start after an upgrade journals the aliases, and the next on
   expect(upgraded.sequence).toBeGreaterThan(before.sequence);
   await vault.restart();
   expect(await vault.store.journal()).toEqual(upgraded);
-  const aliased = "SELECT subject || ' ' || records FROM aliases JOIN subjects USING (id) ORDER BY 1";
-  expect(await vault.store.database.read((sql) => sql.texts(aliased))).toEqual([
-    'Ann@x.org none',
-    'XY held',
-    'xy held',
-  ]);
+  const aliased = 'SELECT subject FROM aliases JOIN subjects USING (id) ORDER BY 1';
+  expect(await vault.store.database.read((sql) => sql.texts(aliased))).toEqual(['Ann@x.org']);
 });
 
 test('without a restore, only the first revocation looks for accounts without a name', async () => {
@@ -153,6 +144,8 @@ test("C4: a revocation reaches an account that a running Vault has replayed from
   isFailing = false;
 
   await revoke(vault, 'AB1');
-  const history = "SELECT concat(id, ' ', granted) FROM consents WHERE id > 1 ORDER BY time";
-  expect(await vault.store.database.read((sql) => sql.texts(history))).toEqual(['2 true', '2 false']);
+  await fill(vault.store, [bought('ab1')], []);
+  const grants = 'SELECT subject FROM consents JOIN subjects USING (id) WHERE granted ORDER BY id';
+  expect(await vault.store.database.read((sql) => sql.texts(grants))).toEqual(['bob', 'ab1']);
+  expect(await vault.consenting()).toEqual([]);
 });

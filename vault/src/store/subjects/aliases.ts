@@ -6,9 +6,9 @@
  *   An erased account has it too, because its name may have come back in another letter case.
  * - `folded` is that of the normal form in lower case, or as it is if the names are not codes.
  * - `idle` marks an account without records, whose name leads to another account that has some.
- * - `records` says whether a code that has a twin has records. A replay turns `held` into `lost`.
+ * - `records` is `none`, unless a journal of formats 8 to 10 says that the account has records.
  *
- * A code is a name such as a customer number. Its twins differ in letter case alone: `ab1`, `AB1`.
+ * A code is a name such as a customer number.
  */
 import * as z from 'zod';
 import type { SubjectNaming } from '@scs/protocol/resources';
@@ -81,17 +81,6 @@ const NOT_UPPER = 'subject <> upper(lower(subject))';
 export const WITHOUT_ALIAS = `(FROM (SELECT id FROM subjects WHERE ${NOT_LOWER} AND ${NOT_UPPER} UNION ALL SELECT id FROM spellings
   UNION SELECT id FROM subjects SEMI JOIN erasures USING (id))
   ANTI JOIN aliases USING (id))`;
-const CASE_TWINS = `SELECT id FROM subjects WHERE name_code IN (SELECT name_code FROM subjects GROUP BY name_code HAVING count(*) > 1)
-  QUALIFY count(*) OVER (PARTITION BY lower(subject)) > 1`;
-const NOBODY = 'SELECT 0::BIGINT AS id WHERE false';
-/** Selects the codes that differ from another in letter case alone. */
-export const caseTwinsSql = async (sql: Sql): Promise<string> => {
-  const mayHaveAny =
-    (await namingOf(sql)).kind === 'code' &&
-    (await sql.hasRows(`subjects WHERE ${NOT_LOWER}`)) &&
-    (await sql.hasRows(`subjects WHERE ${NOT_UPPER}`));
-  return mayHaveAny ? CASE_TWINS : NOBODY;
-};
 
 /** An entry then has less than 64 KB. */
 const ALIASES_PER_ENTRY = 400;
@@ -105,12 +94,11 @@ const storeChangedAliases = async (sql: Sql, subjectKey: string): Promise<void> 
   // `s` has the stored name, `p` its normal form if that differs, and `former` the stored alias.
   const name = 'coalesce(p.name, s.subject)';
   const folded = (await namingOf(sql)).kind === 'code' ? `lower(${name})` : name;
-  const withRecords = await withRecordsSql(sql, 'SELECT id FROM aliased WHERE is_twin');
   const current = `SELECT id,
       CASE WHEN coalesce(p.name, former.normal) IS NOT NULL OR id IN (SELECT id FROM erasures) THEN ${subjectHashSql(name)} END AS normal,
       ${subjectHashSql(folded)} AS folded,
       coalesce(p.idle, false) AS idle,
-      CASE WHEN id IN (${withRecords}) THEN 'held' WHEN former.records = 'lost' THEN 'lost' ELSE 'none' END AS records
+      'none' AS records
     FROM (FROM subjects SEMI JOIN aliased USING (id)) s LEFT JOIN spellings p USING (id) LEFT JOIN aliases former USING (id)`;
   await sql.run(`CREATE OR REPLACE TEMP TABLE changed_aliases AS ${current} ORDER BY id`, { subjectKey });
   await sql.run(
@@ -136,18 +124,15 @@ const changedAliasEntries = async function* (sql: Sql): AsyncGenerator<AliasEntr
 };
 
 /**
- * Brings the aliases of the named accounts in the selections `ids` and `twins` up to date, and
+ * Brings the aliases of the named accounts in the selection `ids` up to date, and
  * yields the changes. The caller must journal them after their accounts.
  */
 export const updateAliases = async function* (
   sql: Sql,
   subjectKey: string,
   ids: string,
-  twins = NOBODY,
 ): AsyncGenerator<AliasEntry, void> {
-  await sql.run(
-    `CREATE OR REPLACE TEMP TABLE aliased AS SELECT id, false AS is_twin FROM (${ids}) UNION ALL SELECT id, true FROM (${twins})`,
-  );
+  await sql.run(`CREATE OR REPLACE TEMP TABLE aliased AS SELECT id FROM (${ids})`);
   if (!(await sql.hasRows('aliased'))) return sql.dropTables('aliased');
 
   await storeChangedAliases(sql, subjectKey);

@@ -4,6 +4,7 @@ import type { Sql } from '../database/database.ts';
 import { lastAccount } from './accounts.ts';
 import { coverBegunSql } from './bases.ts';
 import { GROUND_TIME, LATEST_CONSENT_SQL, objectionsSql } from './consents.ts';
+import { wishesSql } from './wishes.ts';
 
 /** This many accounts are counted at a time, which bounds the memory. */
 const ACCOUNTS_PER_READ = 262_144;
@@ -21,7 +22,8 @@ const IN_RANGE = `id >= $from::BIGINT AND id < $from::BIGINT + ${ACCOUNTS_PER_RE
  */
 const CHANGES_SQL = `
   WITH entries AS (
-    SELECT c.*, stated, stated IN (SELECT stated FROM copied_bases) AS is_of_source FROM (FROM consents WHERE ${IN_RANGE}) c
+    SELECT c.*, stated, stated IN (SELECT stated FROM copied_bases) AS is_of_source
+      FROM (SELECT id, usage, granted, time FROM ${wishesSql(IN_RANGE)}) c
       LEFT JOIN (FROM grounds WHERE ${IN_RANGE}) g ON g.id = c.id AND g.usage = c.usage AND time = ${GROUND_TIME} AND granted
     UNION ALL SELECT id, usage, true, ${GROUND_TIME}, stated, true FROM ${coverBegunSql(IN_RANGE)}),
   dated AS (
@@ -41,7 +43,7 @@ export const consentHistory = async (sql: Sql, firstMonth: string, now: number):
   const last = Number(await lastAccount(sql));
   const counts = new Map<string, VaultSummary['consents'][number]>();
   for (let from = 0; from <= last; from += ACCOUNTS_PER_READ)
-    for (const row of await sql.rows(CHANGES_SQL, { ...period, from })) {
+    for (const row of await sql.rows(CHANGES_SQL, { ...period, clock: period.now, from })) {
       const group = { usage: String(row['usage']), month: String(row['month']) };
       const key = `${group.usage} ${group.month}`;
       const { granted = 0, revoked = 0 } = counts.get(key) ?? {};

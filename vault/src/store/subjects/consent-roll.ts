@@ -9,10 +9,12 @@ import { type Row, type Sql } from '../database/database.ts';
 import type { JournalKind } from '../../journal/chain.ts';
 import { consentRowsOf, JournaledConsents } from '../../journal/packed-consents.ts';
 import { upgradeEntry } from '../journaling/legacy/upgrade-entry.ts';
+import { accountsListedIn } from '../journaling/listed-rows.ts';
 import { journalHead, journalWhere } from '../journaling/table.ts';
 import { consentingInPartsSql, consentingSql } from './consents.ts';
 import { readWords, SubjectBits, wordsSql } from './subject-bits.ts';
 import { lastAccount } from './accounts.ts';
+import { twinPairsSql, TwinsEntry } from './twins.ts';
 
 export interface ConsentRoll {
   /** The last journal entry that the set reflects. */
@@ -20,11 +22,16 @@ export interface ConsentRoll {
   readonly subjects: SubjectSet;
   /** A source's legal basis is stated for the usage, so a decision on another usage may change the set. */
   readonly hasBasis?: boolean;
+  /** Some accounts are twins, so one's decision may change another's standing. */
+  readonly hasTwins?: boolean;
+  /** If any consent has an end: the time for which the set holds, and that of the next end. */
+  readonly ends?: { readonly clock: number; readonly next: number } | undefined;
 }
 
 /** Entries of these kinds change no consent. Any kind that is not known here reloads the roll. */
 const UNRELATED: readonly JournalKind[] = [
   'records',
+  'aliases',
   'undo',
   'due-reads',
   'refused-delivery',
@@ -58,6 +65,8 @@ const MAX_DECISIONS_IN_WRITER = 256;
 /** Beyond these numbers of entries, it is cheaper to read all consents again. */
 const MAX_DECISIONS = 20_000;
 const MAX_IMPORTED_ENTRIES = 16;
+/** Entries of these kinds list the accounts that they change. */
+const LISTING: readonly JournalKind[] = ['consents', 'twins'];
 /** This many accounts are read at a time, which bounds the memory. */
 const ACCOUNTS_PER_READ = 4_194_304;
 
@@ -72,6 +81,11 @@ const changesAfter = (sql: Sql, { sequence }: ConsentRoll, most: number): Promis
     `SELECT kind, CASE WHEN kind IN ('consent', 'erase') THEN entry END AS entry FROM journal
        WHERE sequence > ${sequence} AND kind NOT IN (${UNRELATED.map(quoteLiteral).join(', ')}) ORDER BY sequence LIMIT ${most + 1}`,
   );
+const IS_LISTED = "id IN (SELECT unnest(string_split($ids, ','))::BIGINT)";
+/** Returns those of the accounts that have twins, and these twins. */
+const twinsAmong = (sql: Sql, accounts: readonly bigint[]): Promise<Uint32Array> =>
+  sql.numbers(`SELECT DISTINCT unnest([id, twin])::UINTEGER FROM ${twinPairsSql(IS_LISTED)}`, { ids: accounts.join() });
+
 /**
  * Applies own decisions, and judges the `imported` accounts again, since an imported consent may be older
  * than a stored one. A person's own decision on the usage settles her standing whatever else is known
@@ -86,18 +100,21 @@ const withChanges = async (
 ): Promise<SubjectSet> => {
   const bits = new SubjectBits(roll.subjects);
   const doubtful = [...imported];
+  const changed = [...imported];
   for (const row of decisions) {
     const decision = Decision.parse(contentOf(row));
+    changed.push(decision.account);
     if ((decision.usage ?? usage) === usage) bits[decision.granted ? 'add' : 'remove']([Number(decision.account)]);
     else if (roll.hasBasis) doubtful.push(decision.account);
   }
+  if (roll.hasTwins && changed.length > 0) for (const id of await twinsAmong(sql, changed)) doubtful.push(BigInt(id));
   if (doubtful.length === 0) return bits.toSet();
   // A scan skips the row groups that have none of a few listed IDs. A long list is slow to parse.
   const isFew = doubtful.length <= MAX_DECISIONS_IN_WRITER;
   const ids = doubtful.join();
-  const which = isFew ? `id IN (${ids})` : "id IN (SELECT unnest(string_split($ids, ','))::BIGINT)";
+  const which = isFew ? `id IN (${ids})` : IS_LISTED;
   bits.remove(doubtful.map(Number));
-  await readWords(sql, wordsSql(consentingSql(which)), { usage, ...(!isFew && { ids }) }, bits);
+  await readWords(sql, wordsSql(consentingSql(which)), { usage, ids, clock: BigInt(roll.ends?.clock ?? 0) }, bits);
   return bits.toSet();
 };
 
@@ -111,36 +128,65 @@ export const followDecisions = async (sql: Sql, usage: string, roll: ConsentRoll
   return rows.length === 0 ? roll.subjects : withChanges(sql, usage, roll, rows);
 };
 
-/** Applies the journal's decisions and small imports. Undefined if all must be read again. */
-const followChanges = async (sql: Sql, usage: string, roll: ConsentRoll): Promise<SubjectSet | undefined> => {
+const accountsIn = (entry: Uint8Array): readonly bigint[] => {
+  const content = upgradeEntry(decodeCanonical(entry));
+  const twins = TwinsEntry.safeParse(content).data;
+  if (twins) return accountsListedIn(twins.rows);
+  const consents = JournaledConsents.parse(content);
+  return consents.ends === undefined ? consentRowsOf(consents).map(([id]) => id) : accountsListedIn(consents.ends);
+};
+
+/** Applies the journal's decisions and small imports, and the ends after `since`. Undefined if all must be read again. */
+const followChanges = async (
+  sql: Sql,
+  usage: string,
+  roll: ConsentRoll,
+  since: number | undefined,
+): Promise<SubjectSet | undefined> => {
   const rows = await changesAfter(sql, roll, MAX_DECISIONS);
   const others = rows.filter((row) => !isDecision(row));
   if (rows.length > MAX_DECISIONS || others.length > MAX_IMPORTED_ENTRIES) return undefined;
-  if (others.some(({ kind }) => kind !== 'consents')) return undefined;
-  const imported = await journalWhere(sql, `sequence > ${roll.sequence} AND kind = 'consents'`);
-  const importedIds = imported
-    .flatMap(({ entry }) => consentRowsOf(JournaledConsents.parse(upgradeEntry(decodeCanonical(entry)))))
-    .map(([id]) => id);
-  return withChanges(sql, usage, roll, rows.filter(isDecision), importedIds);
+  if (others.some(({ kind }) => !LISTING.includes(kind as JournalKind))) return undefined;
+  const passed = `consent_ends WHERE ends > ${since ?? 0} AND ends <= ${roll.ends?.clock ?? 0}`;
+  const ended = await sql.numbers(`SELECT id::UINTEGER FROM ${passed} LIMIT ${MAX_DECISIONS + 1}`);
+  if (ended.length > MAX_DECISIONS) return undefined;
+  const imported = await journalWhere(
+    sql,
+    `sequence > ${roll.sequence} AND kind IN (${LISTING.map(quoteLiteral).join()})`,
+  );
+  const changed = [...imported.flatMap(({ entry }) => accountsIn(entry)), ...Array.from(ended, BigInt)];
+  return withChanges(sql, usage, roll, rows.filter(isDecision), changed);
 };
-const readAll = async (sql: Sql, usage: string): Promise<SubjectSet> => {
+const readAll = async (sql: Sql, usage: string, clock: bigint): Promise<SubjectSet> => {
   const [permitted, excepted] = [new SubjectBits(), new SubjectBits()];
   const last = Number(await lastAccount(sql));
   for (let from = 0; from <= last; from += ACCOUNTS_PER_READ) {
     const parts = consentingInPartsSql(`id >= ${from} AND id < ${from + ACCOUNTS_PER_READ}`);
     await readWords(sql, wordsSql(parts.permitted), { usage }, permitted);
-    await readWords(sql, wordsSql(parts.excepted), { usage }, excepted);
+    await readWords(sql, wordsSql(parts.excepted), { usage, clock }, excepted);
   }
   return permitted.toSet().without(excepted.toSet());
 };
 
-/** Brings a roll up to date, or reads it for the first time. This may take long. */
-export const readRoll = async (sql: Sql, usage: string, known: ConsentRoll | undefined): Promise<ConsentRoll> => {
+/** Brings a roll up to date, or reads it for the first time. This may take long. A clock that is set back revives no consent. */
+export const readRoll = async (
+  sql: Sql,
+  usage: string,
+  known: ConsentRoll | undefined,
+  now = Date.now(),
+): Promise<ConsentRoll> => {
   const { sequence } = await journalHead(sql);
-  const hasBasis = await sql.hasRows(
-    '(SELECT usage FROM bases UNION ALL SELECT usage FROM grounds SEMI JOIN copied_bases USING (stated)) WHERE usage = $usage',
+  const clock = Math.max(now, known?.ends?.clock ?? 0);
+  const [row = {}] = await sql.rows(
+    `SELECT EXISTS (FROM (SELECT usage FROM bases UNION ALL SELECT usage FROM grounds SEMI JOIN copied_bases USING (stated)) WHERE usage = $usage) AS has_basis,
+         EXISTS (FROM twins) AS has_twins, count(*) > 0 AS has_ends, min(ends) FILTER (ends > ${clock}) AS next FROM consent_ends`,
     { usage },
   );
-  const followed = known ? await followChanges(sql, usage, { ...known, hasBasis }) : undefined;
-  return { sequence, hasBasis, subjects: followed ?? (await readAll(sql, usage)) };
+  const terms = {
+    hasBasis: row['has_basis'] === true,
+    hasTwins: row['has_twins'] === true,
+    ends: row['has_ends'] === true ? { clock, next: Number(row['next'] ?? Infinity) } : undefined,
+  };
+  const followed = known && (await followChanges(sql, usage, { ...known, ...terms }, known.ends?.clock));
+  return { sequence, ...terms, subjects: followed ?? (await readAll(sql, usage, BigInt(clock))) };
 };

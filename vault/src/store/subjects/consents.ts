@@ -1,5 +1,6 @@
 /**
- * Stores consents, and gathers the facts from which `standing.ts` decides who counts (rules C1, C4).
+ * Stores consents, and gathers the facts from which `standing.ts` decides who counts (rules C1, C4). A person's
+ * wishes come from all her accounts (`wishes.ts`).
  *
  * SQL packs each person's facts into a number. For many people at once, `standingOf` judges every
  * possible number beforehand, and the query keeps those whose number it accepted. So the rule exists
@@ -12,9 +13,8 @@ import type { Sql } from '../database/database.ts';
 import { accountReferences, NO_ACCOUNTS, type AccountRange, type NewAccounts } from './accounts.ts';
 import { noteReturns, STILL_ERASED } from './erasures.ts';
 import { standingOf, type ConsentFacts, type Standing } from './standing.ts';
+import { everErasedSql, mayHaveNoSql, MOMENT, wishesSql } from './wishes.ts';
 
-/** Orders consents by twice the time, plus 1 for a revocation, so a revocation wins a tie. */
-const MOMENT = '2 * time + (NOT granted)::BIGINT';
 /** An aggregate that gives `granted` of the latest entry. */
 export const LATEST_CONSENT_SQL = `arg_max(granted, ${MOMENT})`;
 /**
@@ -36,13 +36,14 @@ const factsOf = (code: number): ConsentFacts => ({
   objectsElsewhere: (code & BIT.objection) > 0,
 });
 
+const objectionsAmongSql = (wishes: string): string =>
+  `(SELECT id, usage AS objected, max(time) AS time FROM ${wishes} WHERE usage <> 'matching'
+     GROUP BY id, usage HAVING max(moment) % 2 = 1)`;
 /**
- * Selects (id, objected, time): the usages on which a person's latest decision is a revocation.
- * `matching` is no usage. `which` is a condition on the consents that are read.
+ * Selects (id, objected, time): the usages on which a person's latest wish is a no. `matching` is no usage.
+ * `which` is a condition on `id`.
  */
-export const objectionsSql = (which: string): string =>
-  `(SELECT id, usage AS objected, max(time) AS time FROM consents WHERE usage <> 'matching' AND ${which}
-     GROUP BY id, usage HAVING max(${MOMENT}) % 2 = 1)`;
+export const objectionsSql = (which: string): string => objectionsAmongSql(wishesSql(which));
 
 /** Selects the columns `by` and `code`, for the accounts of which anything is known. */
 const codesSql = (usages: readonly string[], which: string, by: 'id' | 'id, usage'): string => {
@@ -50,19 +51,20 @@ const codesSql = (usages: readonly string[], which: string, by: 'id' | 'id, usag
   const eachUsage = `(VALUES (${usages.join('), (')})) asked(usage)`;
   const stated = `(FROM bases WHERE ${asked} AND since IS NOT NULL)`;
   // Objections matter only to a basis. Most people have revoked nothing, and need no grouping.
-  const mayObject = `${which} AND time > ${GROUND_TIME} AND (EXISTS ${stated} OR EXISTS (FROM copied_bases))
-    AND id IN (SELECT id FROM consents WHERE NOT granted AND ${which})`;
+  const mayObject = `(FROM wishes WHERE time > ${GROUND_TIME} AND (EXISTS ${stated} OR EXISTS (FROM copied_bases))
+    AND id IN (SELECT id FROM wishes WHERE NOT granted))`;
   // Release 9 stored a source's basis as grounds too. Those count as that basis, and not as a command's grant.
   const copies = `grounds WHERE ${asked} AND ${which} AND stated IN (SELECT stated FROM copied_bases)`;
   const latest = `CASE WHEN max(moment) > 0 THEN if(max(moment) % 2 = 0, ${LATEST.granted}, ${LATEST.revoked})
     WHEN sum(grounds) > 0 THEN ${LATEST.recorded} ELSE ${LATEST.none} END`;
-  return `(SELECT ${by}, bit_or(bits) | ${latest} AS code FROM (
-      SELECT id, usage, ${MOMENT} AS moment, 0 AS bits, (moment = 0)::INTEGER AS grounds FROM consents WHERE ${asked} AND ${which}
+  return `(WITH wishes AS MATERIALIZED ${wishesSql(which)} SELECT ${by}, bit_or(bits) | ${latest} AS code FROM (
+      SELECT id, usage, if(is_erasure, 0, moment) AS moment, if(is_firm, ${BIT.ownRevocation}, 0) AS bits, (wishes.moment = 0)::INTEGER AS grounds
+        FROM wishes WHERE ${asked}
       UNION ALL SELECT id, usage, 0, ${BIT.basis}, -1 FROM ${copies}
       UNION ALL SELECT id, usage, 0, ${BIT.basis}, 0 FROM covered JOIN ${stated} USING (source) WHERE ${which}
       UNION ALL SELECT id, usage, 0, ${BIT.ownRevocation}, 0 FROM own_revocations WHERE ${asked} AND ${which}
-      UNION ALL SELECT id, usage, 0, ${BIT.erased}, 0 FROM erasures, ${eachUsage} WHERE ${which}
-      UNION ALL SELECT id, usage, 0, ${BIT.objection}, 0 FROM ${objectionsSql(mayObject)}, ${eachUsage} WHERE objected <> usage
+      UNION ALL SELECT id, usage, 0, ${BIT.erased}, 0 FROM ${everErasedSql(which)}, ${eachUsage}
+      UNION ALL SELECT id, usage, 0, ${BIT.objection}, 0 FROM ${objectionsAmongSql(mayObject)}, ${eachUsage} WHERE objected <> usage
     ) GROUP BY ${by})`;
 };
 
@@ -84,14 +86,12 @@ export const CONSENTING = consentingSql('true');
 /**
  * Gives the same accounts as `consentingSql`, as the `permitted` ones without the `excepted` ones. Grouping a
  * million people by ID is slow. A grant or a basis counts unless something speaks against it
- * (`standing.test.ts`), so only the people with a revocation or an erasure are judged.
+ * (`standing.test.ts`), so only the people who may have said no are judged.
  */
 export const consentingInPartsSql = (which: string): Record<'permitted' | 'excepted', string> => {
   const permitted = `(SELECT id FROM consents WHERE usage = $usage AND granted AND ${which}
     UNION ALL SELECT id FROM covered WHERE ${which} AND source IN (SELECT source FROM bases WHERE usage = $usage AND since IS NOT NULL))`;
-  const against = `(SELECT id FROM consents WHERE NOT granted AND ${which}
-    UNION ALL SELECT id FROM own_revocations UNION ALL SELECT id FROM erasures)`;
-  const excepted = `(WITH doubtful AS MATERIALIZED (FROM ${permitted} SEMI JOIN ${against} USING (id))
+  const excepted = `(WITH doubtful AS MATERIALIZED (FROM ${permitted} SEMI JOIN ${mayHaveNoSql(which)} USING (id))
     FROM ${standingSql(({ counts }) => !counts, 'id IN (SELECT id FROM doubtful)')})`;
   return { permitted, excepted };
 };
@@ -99,7 +99,7 @@ export const consentingInPartsSql = (which: string): Record<'permitted' | 'excep
 /** Counts the people in the table expression `people` whom a basis misses, because they object to another usage. */
 export const countObjectors = async (sql: Sql, people: string, usages: readonly string[]): Promise<number> => {
   const codes = ALL_CODES.filter((code) => standingOf(factsOf(code)).reason === 'objected');
-  const which = `id IN (SELECT id FROM consents SEMI JOIN ${people} USING (id) WHERE NOT granted)`;
+  const which = `id IN (SELECT id FROM ${mayHaveNoSql('true')} SEMI JOIN ${people} USING (id))`;
   const all = codesSql(usages.map(quoteLiteral), which, 'id, usage');
   return Number(await sql.countRows(`(SELECT DISTINCT id FROM ${all} WHERE code IN (${codes.join()}))`));
 };

@@ -12,20 +12,29 @@ export interface Decision {
   readonly wasErased: boolean;
   /** The subject's previous own decision for the usage was a revocation. */
   readonly hasRevoked: boolean;
+  /** The keys by which a later twin finds this revocation, if the account has none yet (`twins.ts`). */
+  readonly keys?: readonly string[];
 }
 
-export const addDecision = (buffer: AppendBuffer, { id, usage, granted, time, notice, hasRevoked }: Decision): void => {
+export const addDecision = (buffer: AppendBuffer, decision: Decision): void => {
+  const { id, usage, granted, time, notice, hasRevoked, keys = [] } = decision;
+  for (const key of keys) buffer.add('name_keys', [id, key]);
+  if (granted) buffer.add('own_grants', [id, usage, time]);
   if (!granted && !hasRevoked) buffer.add('own_revocations', [id, usage]);
   buffer.add('consents', [id, usage, granted, time]);
   if (notice !== undefined) buffer.add('notices', [id, usage, time, notice]);
 };
-export const journaledDecision = ({ id, usage, granted, time, notice }: Decision, accounts = NO_ACCOUNTS): object => ({
+export const journaledDecision = (
+  { id, usage, granted, time, notice, keys = [] }: Decision,
+  accounts = NO_ACCOUNTS,
+): object => ({
   accounts,
   account: id,
   usage,
   granted,
   time,
   ...(notice !== undefined && { notice }),
+  ...(keys.length > 0 && { keys }),
 });
 
 /** An import cannot override a subject's own revocation. Only the subject can grant that again. */

@@ -6,7 +6,7 @@ import { committedTables, hashOf, SUBJECT_KEY, type Rows } from '../../testing/s
 import { Writer } from '../writer.ts';
 import { Decisions } from './decisions.ts';
 
-const EMPTIED = ['consents', 'own_revocations', 'erasures', 'returns', 'spellings'];
+const EMPTIED = ['consents', 'own_revocations', 'erasures', 'returns', 'spellings', 'name_keys', 'twins'];
 const { store, folder, insert, lines, addSubjects, journaled } = await committedTables(EMPTIED);
 const writer = new Writer({
   database: store.database,
@@ -14,7 +14,10 @@ const writer = new Writer({
   records: () => ({ domains: [], catalogue: CATALOGUE, subjectKey: SUBJECT_KEY }),
 });
 const decisions = new Decisions(writer, SUBJECT_KEY, () => 100);
-beforeEach(() => addSubjects(['ann', 'xy', 'XY', 'bob']));
+beforeEach(async () => {
+  await addSubjects(['ann', 'xy', 'XY', 'bob']);
+  await insert({ name_keys: "(2, '~xy'), (3, '~xy')", twins: '(2, false), (3, false)' });
+});
 
 const yes = (subject: string, time = 10): ConsentEntry => ({ subject, usage: 'marketing', state: 'granted', time });
 const no = (subject: string, time = 10): ConsentEntry => ({ ...yes(subject, time), state: 'revoked' });
@@ -55,13 +58,18 @@ test('C4: an own revocation is noted once, until the subject grants that usage',
 
 test.each([
   [yes('xy'), ['2 true 10']],
-  [no('xy'), ['2 false 10', '3 false 10', '5 false 10']],
+  [no('xy'), ['2 false 10', '5 false 10']],
   [yes('Xy'), ['6 true 10']],
-])('C4: a grant is of one account, and a revocation of every spelling: %j', async (entry, expected) => {
+])('C4: a grant is of one account, and a revocation of each that has the name: %j', async (entry, expected) => {
   await addSubjects(['xy '], 5);
   await insert({ spellings: "(5, 'xy ', 'xy', false)" });
   await decisions.record(entry);
   expect(await stored()).toEqual(expected);
+});
+
+test("C4: a decision gets a later time than a twin's, whatever the clock says", async () => {
+  for (const entry of [yes('XY', 20), no('xy'), yes('XY')]) await decisions.record(entry);
+  expect(await stored()).toEqual(['2 false 21', '3 true 20', '3 true 22']);
 });
 
 test("B8: a newcomer's revocation journals the account", async () => {
@@ -84,8 +92,9 @@ test.each<[string, ConsentEntry, boolean, string[]]>([
   ['a clock that is ahead', yes('ann', 200), true, ['1 true 200']],
   ['an account of that import', no('cem'), false, ['5 false 100']],
   ['a newcomer', no('dan'), false, ['6 false 100']],
-  ['a newcomer with a known twin', no('ANN'), false, ['1 false 100']],
-  ['a subject with an erased twin', no('xy'), false, ['2 false 100', '3 false 100']],
+  ['a newcomer with a known twin', no('ANN'), false, ['6 false 100']],
+  ['an erased subject', no('XY'), false, ['3 false 100']],
+  ['her twin', no('xy'), true, ['2 false 100']],
 ])('C2: during an import, the decision of %s', async (_, entry, passes, expected) => {
   await insert({ erasures: '(3, 1, 1, 0)' });
   const { recorded, meanwhile } = await writer.runAside('import records', async () => {
@@ -101,9 +110,9 @@ test.each<[string, ConsentEntry, boolean, string[]]>([
 
 const grants = (count: number): ConsentEntry[] => Array.from({ length: count }, () => yes('bob'));
 test.each<[string, ConsentEntry[], bigint[], number]>([
-  ['a revocation', [no('xy')], [2n, 3n], 2],
+  ['a revocation', [no('xy')], [2n], 1],
   ['no grant', [yes('ann')], [], 1],
-  ["no revocation behind its twin's grant", [yes('XY'), no('xy')], [], 3],
+  ["no revocation behind its twin's grant", [yes('XY'), no('xy')], [], 2],
   ['a revocation behind a grant of another usage', [{ ...yes('ann'), usage: 'training' }, no('ann')], [1n], 2],
   ["a revocation behind a newcomer's grant", [yes('cem'), no('ann')], [1n], 2],
   ["no newcomer's revocation", [no('cem')], [], 1],

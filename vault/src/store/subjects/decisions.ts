@@ -14,9 +14,10 @@ import { updateAliases, WITHOUT_ALIAS } from './aliases.ts';
 import { GROUND_TIME } from './consents.ts';
 import { addDecision, forgetOwnRevocation, journaledDecision, type Decision } from './decision-rows.ts';
 import { noteReturns } from './erasures.ts';
-import { namesakesOf, type NamedAccount } from './spellings.ts';
+import { namesakesOf } from './spellings.ts';
 import { enrolOne, erasedAccountOf, recallName, subjectId } from './subjects.ts';
-import { accountsReachedAmong, withUnnamed } from './twins.ts';
+import { searchFor, updateTwins } from './twin-search.ts';
+import { keysOfName, twinsOfAccount, type TwinsEntry } from './twins.ts';
 
 const latestTime = (rows: readonly Row[], kind: 'consent' | 'erasure'): bigint | undefined => {
   let latest: bigint | undefined;
@@ -27,27 +28,59 @@ const latestTime = (rows: readonly Row[], kind: 'consent' | 'erasure'): bigint |
   return latest;
 };
 
+interface Decider {
+  readonly id: bigint;
+  /** An erased account has no name. */
+  readonly subject?: string;
+}
+interface DecisionOfTwin extends Decision {
+  readonly twins: readonly bigint[];
+}
+
+/** Returns the account's twins, and the time of their latest consent or erasure. */
+const twinsOf = async (sql: Sql, id: bigint, usage: string): Promise<{ twins: bigint[]; latest: bigint }> => {
+  const twins = await twinsOfAccount(sql, id);
+  const theirs = `id IN (${[id, ...twins].join()})`;
+  const latest = await sql.bigint(
+    `SELECT coalesce(max(time), 0) FROM (SELECT time FROM consents WHERE ${theirs} AND usage = $usage UNION ALL SELECT time FROM erasures WHERE ${theirs})`,
+    { usage },
+  );
+  return { twins, latest };
+};
+
 /**
- * Builds one account's decision. The stored time is always after the latest consent or erasure, so
+ * Builds one account's decision. The stored time is always after the latest consent or erasure, also of a twin, so
  * that a wrong clock cannot undo the decision.
  */
-const decisionOf = async (sql: Sql, id: bigint, { usage, state, time, notice }: ConsentEntry): Promise<Decision> => {
+const decisionOf = async (
+  sql: Sql,
+  { id, subject }: Decider,
+  { usage, state, time, notice }: ConsentEntry,
+  subjectKey: string,
+): Promise<DecisionOfTwin> => {
   const rows = await sql.rows(
     `SELECT 'consent' AS kind, time FROM consents WHERE id = ${id} AND usage = $usage
      UNION ALL SELECT 'erasure', time FROM erasures WHERE id = ${id}
-     UNION ALL SELECT 'revocation', 0 FROM own_revocations WHERE id = ${id} AND usage = $usage`,
+     UNION ALL SELECT 'revocation', 0 FROM own_revocations WHERE id = ${id} AND usage = $usage
+     UNION ALL SELECT 'key', 0 FROM name_keys WHERE id = ${id}
+     UNION ALL SELECT 'twin', 0 FROM twins WHERE id = ${id}`,
     { usage },
   );
-  const erasedAt = latestTime(rows, 'erasure');
-  const latest = latestTime(rows, 'consent') ?? erasedAt ?? BigInt(GROUND_TIME);
+  const has = (kind: string): boolean => rows.some((row) => row['kind'] === kind);
+  const { twins, latest } = has('twin')
+    ? await twinsOf(sql, id, usage)
+    : { twins: [], latest: latestTime(rows, 'consent') ?? latestTime(rows, 'erasure') ?? BigInt(GROUND_TIME) };
+  const needsKeys = state === 'revoked' && subject !== undefined && !has('key');
   return {
     id,
     usage,
     granted: state === 'granted',
     time: BigInt(time) > latest ? BigInt(time) : latest + 1n,
     notice,
-    wasErased: erasedAt !== undefined,
-    hasRevoked: rows.some((row) => row['kind'] === 'revocation'),
+    wasErased: has('erasure'),
+    hasRevoked: has('revocation'),
+    keys: needsKeys ? await keysOfName(sql, subject, subjectKey) : [],
+    twins,
   };
 };
 const writeDecision = async (
@@ -65,57 +98,73 @@ const writeDecision = async (
 };
 
 /**
- * Returns the decision for each account that the entry reaches. A revocation applies to every
- * spelling of the name. Returns undefined if a running import may change the same rows: a newcomer
- * needs an account, and a decision of somebody who was erased changes whose rows the import leaves out.
+ * Returns the decision for each account that has the entry's name. A grant is for the first alone.
+ * Returns undefined if a running import may change the same rows: a newcomer needs an account, and
+ * a decision of somebody who was erased changes whose rows the import leaves out.
  */
 const decisionsOf = async (
   { sql, lastAccount }: WriterView,
   entry: ConsentEntry,
   subjectKey: string,
-  { isEveryoneNamed = false } = {},
-): Promise<readonly Decision[] | undefined> => {
-  const namesakes = await namesakesOf(sql, entry.subject);
-  let reached: readonly NamedAccount[] = namesakes.own.slice(0, 1);
-  if (entry.state === 'revoked') {
-    const candidates = isEveryoneNamed ? namesakes : await withUnnamed(sql, namesakes, entry.subject, subjectKey);
-    reached = await accountsReachedAmong(sql, candidates, entry.subject, 'revocation');
-  }
-  const decisions: Decision[] = [];
-  for (const { id } of reached) decisions.push(await decisionOf(sql, id, entry));
+): Promise<readonly DecisionOfTwin[] | undefined> => {
+  const { own } = await namesakesOf(sql, entry.subject);
+  const decisions: DecisionOfTwin[] = [];
+  for (const account of entry.state === 'revoked' ? own : own.slice(0, 1))
+    decisions.push(await decisionOf(sql, account, entry, subjectKey));
   if (lastAccount === undefined) return decisions;
-  const mustWait = namesakes.own.length === 0 || decisions.some(({ id, wasErased }) => id > lastAccount || wasErased);
+  const mustWait = own.length === 0 || decisions.some(({ id, wasErased }) => id > lastAccount || wasErased);
   return mustWait ? undefined : decisions;
 };
+
+const searchTwins = (sql: Sql, id: bigint, subjectKey: string): Promise<TwinsEntry[]> =>
+  Array.fromAsync(updateTwins(sql, subjectKey, searchFor(id)));
+const journalFound = ({ journal, cache }: WriterTransaction, found: readonly TwinsEntry[]): void => {
+  for (const entry of found) journal('twins', entry);
+  if (found.length > 0) cache.noteConsent();
+};
+
+/** Records the decision of a name that has no account. */
+const recordForStranger = async (
+  transaction: WriterTransaction,
+  entry: ConsentEntry,
+  subjectKey: string,
+): Promise<void> => {
+  const { sql, cache, journal } = transaction;
+  // A revocation must not store an erased name again.
+  const erased = entry.state === 'revoked' ? await erasedAccountOf(sql, entry.subject, subjectKey) : undefined;
+  if (erased !== undefined) return writeDecision(transaction, await decisionOf(sql, { id: erased }, entry, subjectKey));
+
+  const { id, accounts } = await enrolOne(sql, entry.subject, subjectKey, (erasure) => {
+    journal('erase', erasure);
+    return Promise.resolve(cache.head.sequence);
+  });
+  const found = await searchTwins(sql, id, subjectKey);
+  await writeDecision(transaction, await decisionOf(sql, { id, subject: entry.subject }, entry, subjectKey), accounts);
+  journalFound(transaction, found);
+  for await (const alias of updateAliases(sql, subjectKey, `FROM ${WITHOUT_ALIAS} WHERE id = ${id}`))
+    journal('aliases', alias);
+};
+
 /** Returns false, and writes nothing, if the decision must wait for the running import. */
 const tryToRecord = async (
   transaction: WriterTransaction,
   entry: ConsentEntry,
   subjectKey: string,
 ): Promise<boolean> => {
-  const { sql, cache, journal, lastAccount } = transaction;
-  const isEveryoneNamed = await cache.isEveryoneNamed(sql);
-  if (!isEveryoneNamed && lastAccount === undefined) await recallName(sql, entry.subject, subjectKey);
-  const decisions = await decisionsOf(transaction, entry, subjectKey, { isEveryoneNamed });
+  const { sql, cache, lastAccount } = transaction;
+  const isImporting = lastAccount !== undefined;
+  const mayRecall = !isImporting && !(await cache.isEveryoneNamed(sql));
+  const recalled = mayRecall ? await recallName(sql, entry.subject, subjectKey) : undefined;
+  if (recalled !== undefined) journalFound(transaction, await searchTwins(sql, recalled, subjectKey));
+  const decisions = await decisionsOf(transaction, entry, subjectKey);
   if (!decisions) return false;
-  for (const decision of decisions) await writeDecision(transaction, decision);
-  if (decisions.length > 0) return true;
-
-  // A revocation must not store an erased name again.
-  const erased = entry.state === 'revoked' ? await erasedAccountOf(sql, entry.subject, subjectKey) : undefined;
-  if (erased !== undefined) {
-    await writeDecision(transaction, await decisionOf(sql, erased, entry));
-    return true;
+  if (decisions.length === 0) await recordForStranger(transaction, entry, subjectKey);
+  for (const decision of decisions) {
+    await writeDecision(transaction, decision);
+    // A receipt gives a twin records, or takes her last ones, without any import.
+    if (decision.twins.length > 0 && !isImporting)
+      journalFound(transaction, await searchTwins(sql, decision.id, subjectKey));
   }
-
-  // The name reached no account, so the subject is enrolled first.
-  const { id, accounts } = await enrolOne(sql, entry.subject, subjectKey, (erasure) => {
-    journal('erase', erasure);
-    return Promise.resolve(cache.head.sequence);
-  });
-  await writeDecision(transaction, await decisionOf(sql, id, entry), accounts);
-  for await (const alias of updateAliases(sql, subjectKey, `FROM ${WITHOUT_ALIAS} WHERE id = ${id}`))
-    journal('aliases', alias);
   return true;
 };
 
@@ -123,7 +172,7 @@ const tryToRecord = async (
 const MAX_PASSED_GRANTS = 4;
 /**
  * Returns the revocations that may take the bypass: all of the entry's, or none. A revocation must
- * not pass an earlier grant of its account, which would then undo it.
+ * not pass an earlier grant of its account or a twin, which would then undo it.
  */
 const decisionsForBypass = async (
   view: WriterView,
@@ -134,10 +183,11 @@ const decisionsForBypass = async (
   if (entry.state === 'granted' || grants.length > MAX_PASSED_GRANTS) return [];
   const granting = new Set<bigint | undefined>();
   for (const { subject } of grants) granting.add(await subjectId(view.sql, subject));
-  // A newcomer's grant has yet to create the account that this revocation must reach.
-  if (granting.has(undefined) && (await subjectId(view.sql, entry.subject)) === undefined) return [];
   const decisions = (await decisionsOf(view, entry, subjectKey)) ?? [];
-  return decisions.some(({ id, wasErased }) => wasErased || granting.has(id)) ? [] : decisions;
+  const mustWait = decisions.some(
+    ({ id, twins, wasErased }) => wasErased || [id, ...twins].some((account) => granting.has(account)),
+  );
+  return mustWait ? [] : decisions;
 };
 
 /** Leads each decision through the writer or past it. */

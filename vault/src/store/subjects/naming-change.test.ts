@@ -3,10 +3,22 @@ import { expect, test } from 'vitest';
 import type { SubjectNaming } from '@scs/protocol/resources';
 import { NAMING_RULES } from '@scs/ingest';
 import { committedTables, RECORDS, type Rows } from '../../testing/subject-tables.ts';
+import { CONSENTING } from './consents.ts';
 import { useNaming } from './naming.ts';
 import { savedNaming } from './spellings.ts';
 
-const EMPTIED = [RECORDS, 'meta', 'spellings', 'consents', 'own_revocations', 'documents', 'folded', 'journal'];
+const EMPTIED = [
+  RECORDS,
+  'meta',
+  'spellings',
+  'consents',
+  'own_revocations',
+  'documents',
+  'folded',
+  'journal',
+  'name_keys',
+  'twins',
+];
 const { store, sql, insert, lines, addSubjects, addRecords, journaled, temporaryTables } =
   await committedTables(EMPTIED);
 const save = (naming: object) => insert({ meta: `('subjects/naming', encode('${JSON.stringify(naming)}'))` });
@@ -54,21 +66,12 @@ test.each<[string, number[], Rows, string[]]>([
   expect(await lines("SELECT id, idle FROM spellings WHERE name = 'ann@x.org'")).toEqual(idle);
 });
 
-test("C4, B8: revocations reach a new namesake and the journal, and the subject's own stay their own", async () => {
-  await addSubjects(['a.nn@gmail.com', 'ann@gmail.com']);
-  await insert({
-    consents:
-      "(1, 'marketing', false, 5), (1, 'training', false, 6), (2, 'marketing', true, 4), (2, 'training', true, 4)",
-    own_revocations: "(1, 'training'), (3, 'marketing')",
-  });
-  await useNaming(store, EMAIL);
-  expect(await lines('SELECT usage, time FROM consents WHERE id = 2 AND NOT granted')).toEqual([
-    'marketing 5',
-    'training 6',
-  ]);
-  expect(await lines('SELECT usage FROM own_revocations WHERE id = 2')).toEqual(['training']);
-  expect(await journaled()).toMatchObject([
-    { kind: 'consents', digest: '', more: true, packed: [{ usage: 'marketing' }, { usage: 'training' }] },
-  ]);
+test('C4: a new naming copies no wish, and makes twins of the accounts that share a normal form', async () => {
+  await addSubjects(['415 555 0132', '+14155550132']);
+  await addRecords([1, 2]);
+  await insert({ consents: "(1, 'marketing', false, 5), (2, 'marketing', true, 4)" });
+  await useNaming(store, US);
+  expect(await lines(`FROM ${CONSENTING}`, { usage: 'marketing' })).toEqual([]);
+  expect(await lines('SELECT id, granted FROM consents')).toEqual(['1 false', '2 true']);
   expect(await temporaryTables()).toEqual([]);
 });

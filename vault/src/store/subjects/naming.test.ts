@@ -82,19 +82,18 @@ test('C4: without a kind, a revocation in another letter case reaches the subjec
   await vault.load(`${HASH},tea,1;pat.lee@example.org,tea,2;c7,tea,3;xy,tea,4;XY,tea,5`);
   for (const who of [HASH, 'pat.lee@example.org', 'c7', 'xy']) await vault.say(who, 'granted', 2020);
   expect((await vault.say(HASH.toUpperCase(), 'revoked', 2021)).notes).toEqual([
-    expect.stringContaining('in letter case alone'),
+    expect.stringContaining('with a near spelling'),
   ]);
   await vault.store.consent({ subject: 'C7', usage: 'marketing', state: 'revoked', time: 1 });
   // Two codes that both have records are two people.
   await vault.say('XY', 'revoked', 2021);
   await vault.store.consent({ subject: 'XY', usage: 'marketing', state: 'revoked', time: 1 });
   expect(await vault.consenting()).toEqual(['xy']);
-  expect(await vault.column('SELECT count(*) FROM subjects')).toEqual([6n]);
-  expect([await vault.store.erase('C7'), await vault.store.erase(HASH.toUpperCase())]).toEqual([false, true]);
+  expect([await vault.store.erase('C7'), await vault.store.erase(HASH.toUpperCase())]).toEqual([true, true]);
+  expect(await vault.held()).toContain('c7:tea');
 
   await vault.load('000417,tea,6');
   expect((await vault.say('417', 'granted', 2020)).notes).toEqual([
-    expect.stringMatching(/^1 of 1 subject has no records here/),
     expect.stringMatching(/^1 subject .* leading zeros/),
   ]);
 });
@@ -110,7 +109,7 @@ if (LONG_RUN)
     await vault.say('patlee@gmail.com', 'revoked', 2021);
     await vault.backUp();
     await vault.store.erase('Cem@example.org');
-    expect(await vault.consenting()).toEqual(['Pat.Lee@gmail.com', 'ann@example.org']);
+    expect(await vault.consenting()).toEqual(['ann@example.org']);
 
     await vault.restart(EMAIL);
     expect((await vault.say('ann@example.org', 'granted', 2020)).notes).toEqual([]);

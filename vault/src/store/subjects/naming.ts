@@ -10,12 +10,11 @@
 import type { SubjectNaming } from '@scs/protocol/resources';
 import { CODES, meantPhoneNumber, NAMING_RULES, normalizeSubject } from '@scs/ingest';
 import type { Database, Sql } from '../database/database.ts';
-import { appendEntries, appendJournal } from '../journaling/table.ts';
-import { lastAccount, NO_ACCOUNT_RANGE } from './accounts.ts';
-import { caseTwinsSql, updateAliases, WITHOUT_ALIAS, withRecordsSql } from './aliases.ts';
-import { addConsents, addedConsents } from './consents.ts';
+import { appendEntries } from '../journaling/table.ts';
+import { lastAccount } from './accounts.ts';
+import { updateAliases, WITHOUT_ALIAS, withRecordsSql } from './aliases.ts';
 import { respell, savedNaming, saveNaming } from './spellings.ts';
-import { findCarriedRevocations } from './twins.ts';
+import { isTwinSearchDue, journalTwins, searchAllTwins, searchFor } from './twin-search.ts';
 
 /**
  * Marks empty duplicate accounts as idle, so that their name leads to the account with the records.
@@ -42,22 +41,6 @@ const markIdleAccounts = async (sql: Sql): Promise<void> => {
   await sql.dropTables('namesakes', 'unused');
 };
 
-/** Copies revocations to the same person's other accounts, and journals them (`twins.ts`). */
-export const journalCarriedRevocations = async (sql: Sql, subjectKey: string, changed: string): Promise<void> => {
-  await findCarriedRevocations(sql, subjectKey, changed);
-  if (await sql.hasRows('carried')) {
-    await addConsents(sql, 'carried');
-    await sql.run(
-      `INSERT INTO own_revocations SELECT c.id, c.usage FROM carried c
-         SEMI JOIN own_revocations o ON o.id = c.origin AND o.usage = c.usage`,
-    );
-    // No file lies behind these entries, and `more` keeps a replay from recording one.
-    for await (const part of addedConsents(sql, 'carried', NO_ACCOUNT_RANGE))
-      await appendJournal(sql, 'consents', { ...part, digest: '', more: true });
-  }
-  await sql.dropTables('carried');
-};
-
 /**
  * Normalizes a stored name. Release 4 misread some phone numbers into numbers that can't exist, and such a name gets
  * the number that was meant (docs/design/imports.md, "Phone numbers").
@@ -80,12 +63,17 @@ const respellSubjects = async (sql: Sql, naming: SubjectNaming, isSameNaming: bo
   await markIdleAccounts(sql);
 };
 
-/** Ends an import that has enrolled `people`, after the entries of its accounts. */
-export const journalNamesOfImport = async (sql: Sql, subjectKey: string): Promise<void> => {
-  // Release 7 journaled no aliases, so a revocation since the restore may have missed these.
-  const returned = `(FROM (FROM people WHERE spelling IS NOT NULL) SEMI JOIN ${WITHOUT_ALIAS} USING (id))`;
-  if (await sql.hasRows(returned)) await journalCarriedRevocations(sql, subjectKey, returned);
-  await appendEntries(sql, 'aliases', updateAliases(sql, subjectKey, `FROM ${WITHOUT_ALIAS}`, await caseTwinsSql(sql)));
+/** Ends an import that has enrolled `people`, after the entries of its accounts. `lastKnown` was the last account before it. */
+export const journalNamesOfImport = async (sql: Sql, subjectKey: string, lastKnown: bigint): Promise<void> => {
+  await appendEntries(sql, 'aliases', updateAliases(sql, subjectKey, `FROM ${WITHOUT_ALIAS}`));
+  const named = `FROM people WHERE id > ${lastKnown} OR spelling IS NOT NULL OR former <> name`;
+  await journalTwins(sql, subjectKey, { named });
+};
+
+/** Ends a step that may have given one account its name, after the entry of that account. */
+export const journalNameOf = async (sql: Sql, subjectKey: string, id: bigint): Promise<void> => {
+  await appendEntries(sql, 'aliases', updateAliases(sql, subjectKey, `FROM ${WITHOUT_ALIAS} WHERE id = ${id}`));
+  await journalTwins(sql, subjectKey, searchFor(id));
 };
 
 interface Store {
@@ -114,25 +102,20 @@ export const useNaming = async (store: Store, naming = CODES): Promise<void> => 
   await store.write('naming', async (sql) => {
     await save(sql);
     await respellSubjects(sql, naming, isSameNaming);
-    await journalCarriedRevocations(sql, subjectKey, 'subjects');
+    await searchAllTwins(sql, subjectKey);
     await appendEntries(sql, 'aliases', updateAliases(sql, subjectKey, 'FROM aliases'));
   });
 };
 
 const ALIASES_PER_STEP = 100_000;
-/** Journals the aliases that an upgrade or a new naming has left missing. Runs at each start. */
-export const journalMissingAliases = async (store: Store): Promise<void> => {
+/** Journals the twins and aliases that an upgrade, a restore or a new naming has left missing. Runs at each start. */
+export const journalMissingNames = async (store: Store): Promise<void> => {
   const { database, keys } = store;
-  const journal = (ids: string, twins?: string): Promise<void> =>
-    store.write('naming', async (sql) => {
-      await appendEntries(sql, 'aliases', updateAliases(sql, keys.subjectKey, ids, twins));
-    });
-  const allTwins = await database.read(caseTwinsSql);
-  const twinsWithoutAlias = `FROM (${allTwins}) ANTI JOIN aliases USING (id)`;
-  const hasSuchTwins = await database.read((sql) => sql.hasRows(`(${twinsWithoutAlias})`));
-  if (hasSuchTwins) await journal(twinsWithoutAlias, twinsWithoutAlias);
-
+  if (await database.read(isTwinSearchDue)) await store.write('naming', (sql) => searchAllTwins(sql, keys.subjectKey));
   const missing = Number(await database.read((sql) => sql.countRows(WITHOUT_ALIAS)));
+  const next = `FROM ${WITHOUT_ALIAS} ORDER BY id LIMIT ${ALIASES_PER_STEP}`;
   for (let done = 0; done < missing; done += ALIASES_PER_STEP)
-    await journal(`FROM ${WITHOUT_ALIAS} ORDER BY id LIMIT ${ALIASES_PER_STEP}`);
+    await store.write('naming', async (sql) => {
+      await appendEntries(sql, 'aliases', updateAliases(sql, keys.subjectKey, next));
+    });
 };

@@ -13,7 +13,8 @@ import { CODES } from '@scs/ingest';
 import type { Sql } from '../database/database.ts';
 import { lastAccount, subjectHashSql, type AccountRange } from './accounts.ts';
 import { isAnyErased } from './erasures.ts';
-import { ANY_CASE, CASELESS, nameCodeSql, respell, savedNaming } from './spellings.ts';
+import { IS_NO_CODE, sameFormSql } from './name-forms.ts';
+import { ANY_CASE, nameCodeSql, respell, savedNaming } from './spellings.ts';
 
 /** Subjects are processed in partitions of about this size, to bound memory. */
 const SUBJECTS_PER_PARTITION = 2_000_000;
@@ -103,22 +104,22 @@ const matchAliases = async (sql: Sql, { subjectKey, kind }: Matching): Promise<v
 /** Selects the accounts that were erased, and have a name again. */
 const RENAMED_ERASED = '(FROM subjects SEMI JOIN erasures USING (id))';
 /** Holds for a code in `people` that leads to an erased account whose name has another letter case. */
-export const IS_TWIN_OF_ERASED = `NOT ${CASELESS} AND (EXISTS (FROM ${RENAMED_ERASED} e
+export const IS_TWIN_OF_ERASED = `NOT ${IS_NO_CODE} AND (EXISTS (FROM ${RENAMED_ERASED} e
   WHERE e.id = people.id AND lower(e.subject) = lower(people.name) AND e.subject <> people.name)
   OR (people.spelling IS NULL AND EXISTS (FROM nameless n SEMI JOIN erasures USING (id) WHERE n.id = people.id)))`;
 
 /**
- * Adds to `known` the erased accounts whose names come back in another letter case. That goes on after
+ * Adds to `known` the erased accounts whose names come back in another spelling. That goes on after
  * a return, or the other spelling would get a new account that knows nothing of the erasure.
  * A code gets no `spelling`, so it never names the account: each would then get the other's grants.
  */
 const matchErasedCase = async (sql: Sql, { subjectKey }: Matching): Promise<void> => {
   if (!(await isAnyErased(sql))) return;
-  const folded = `if(${CASELESS}, '', '${ANY_CASE}') || lower(name)`;
+  const forms = `if(${IS_NO_CODE}, list_distinct([lower(name), ${sameFormSql('name')}]), ['${ANY_CASE}' || lower(name)])`;
   const unknown = `(FROM ${NORMALIZED} ANTI JOIN known USING (written))`;
   await sql.run(
-    `INSERT INTO known SELECT written, if(${CASELESS}, name, NULL), ${RANK.other}, id FROM ${unknown}
-       JOIN (FROM nameless SEMI JOIN erasures USING (id)) ON hash = ${subjectHashSql(folded)}`,
+    `INSERT INTO known SELECT written, if(${IS_NO_CODE}, name, NULL), ${RANK.other}, id FROM (SELECT *, unnest(${forms}) AS form FROM ${unknown})
+       JOIN (FROM nameless SEMI JOIN erasures USING (id)) ON hash = ${subjectHashSql('form')}`,
     { subjectKey },
   );
   if (!(await sql.hasRows(RENAMED_ERASED))) return;
@@ -126,7 +127,7 @@ const matchErasedCase = async (sql: Sql, { subjectKey }: Matching): Promise<void
   await sql.run(
     `INSERT INTO known SELECT written, NULL, ${RANK.other}, id FROM ${unknown}
        JOIN (FROM ${RENAMED_ERASED} JOIN accounts USING (id)) ON lower(subject) = lower(name)
-       WHERE ${CASELESS} OR hash = ${subjectHashSql('name')}`,
+       WHERE ${IS_NO_CODE} OR hash = ${subjectHashSql('name')}`,
     { subjectKey },
   );
 };
@@ -140,7 +141,7 @@ const spareReturnedCodes = async (sql: Sql, { subjectKey }: Matching): Promise<v
   if (!(await sql.hasRows(returned))) return;
   await sql.run(
     `UPDATE people SET spelling = NULL, id = if(r.hash = ${subjectHashSql('name')}, r.id, NULL)
-       FROM (FROM ${returned} JOIN accounts USING (id)) r WHERE r.id = people.id AND NOT ${CASELESS}
+       FROM (FROM ${returned} JOIN accounts USING (id)) r WHERE r.id = people.id AND NOT ${IS_NO_CODE}
          AND r.folded = ${subjectHashSql('lower(name)')} AND r.normal <> ${subjectHashSql('name')}`,
     { subjectKey },
   );

@@ -12,15 +12,13 @@ import { SubjectNaming } from '@scs/protocol/resources';
 import { CODES, formerSubject, NAMING_RULES, normalizeName, normalizeSubject } from '@scs/ingest';
 import { isPlainPhoneSql, needsNormalizingSql } from '@scs/ingest/staging';
 import type { Row, Sql } from '../database/database.ts';
+import { nearFormSql } from './name-forms.ts';
 
 /**
- * Builds the SQL for 32 bits of a hash of a name, whatever its letter case. A search for one
+ * Builds the SQL for 32 bits of a hash that a name shares with its near spellings. A search for one
  * subject compares these numbers first, which is many times quicker than reading all names.
  */
-export const nameCodeSql = (name: string): string => `(md5_number_lower(lower(${name})) >> 32)::UINTEGER`;
-
-/** Holds if `name` is an e-mail address or a hash, in which letter case means nothing. */
-export const CASELESS = "(contains(name, '@') OR regexp_full_match(name, '(0x)?([0-9a-fA-F]{8}){4,16}'))";
+export const nameCodeSql = (name: string): string => `(md5_number_lower(${nearFormSql(name)}) >> 32)::UINTEGER`;
 
 /** The erasure of a code without records is also kept under this text, so that it reaches every letter case. */
 export const ANY_CASE = 'in any case: ';

@@ -6,9 +6,9 @@
 import { addressOf } from '@scs/protocol/core';
 import { appendAccessLog } from './access-log.ts';
 import type { Sql } from '../database/database.ts';
-import { appendEntries, appendJournal } from '../journaling/table.ts';
+import { appendJournal } from '../journaling/table.ts';
 import { NO_ACCOUNTS } from './accounts.ts';
-import { updateAliases, WITHOUT_ALIAS } from './aliases.ts';
+import { journalNameOf } from './naming.ts';
 import { enrolOne, subjectId } from './subjects.ts';
 
 export interface KeyChange {
@@ -51,7 +51,7 @@ export const addKey = async (
   await sql.append('subject_keys', [[account, publicKey, BigInt(time)]]);
   await appendAccessLog(sql, { time, what: 'key added', account, by });
   await appendJournal(sql, 'subject-key', { accounts, account, added: true, time: BigInt(time) });
-  await appendEntries(sql, 'aliases', updateAliases(sql, subjectKey, `FROM ${WITHOUT_ALIAS} WHERE id = ${account}`));
+  await journalNameOf(sql, subjectKey, account);
   return { ok: true };
 };
 

@@ -9,6 +9,7 @@ import { consentKinds, type ConsentKind } from '@scs/protocol/resources';
 import type { RecordColumn } from '@scs/ingest/staging';
 import { keysOf, type SubjectKey } from './subject-keys.ts';
 import { coverBegunSql } from './bases.ts';
+import { passedEndsSql } from './consent-ends.ts';
 import { factsAbout, GROUND_TIME } from './consents.ts';
 import { type Row, type Sql } from '../database/database.ts';
 import { featuresOf, type SubjectFeatures } from '../snapshots/features.ts';
@@ -142,6 +143,7 @@ const latestRowsSql = (select: string, order: string): string =>
 export const HISTORY = `FROM (SELECT c.usage, granted, coalesce(stated, time) AS time, basis, notice FROM (FROM consents WHERE id = $id::BIGINT) c
   LEFT JOIN (FROM grounds WHERE id = $id::BIGINT) g ON g.usage = c.usage AND granted AND time = ${GROUND_TIME}
   LEFT JOIN (FROM notices WHERE id = $id::BIGINT) n ON n.usage = c.usage AND granted AND time = granted_at
+  UNION ALL SELECT usage, granted, time, NULL, NULL FROM ${passedEndsSql('id = $id::BIGINT')} ANTI JOIN consents USING (id, usage, granted, time)
   UNION ALL SELECT usage, true, stated, basis, NULL FROM ${coverBegunSql('id = $id::BIGINT')})`;
 export const consentHistoryEntryOf = (row: Row): SubjectConsents['history'][number] => ({
   usage: String(row['usage']),

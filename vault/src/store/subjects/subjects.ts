@@ -7,8 +7,9 @@ import { appendJournal } from '../journaling/table.ts';
 import { accountHashes, type NewAccounts } from './accounts.ts';
 import { isAnyUnnamed, unnamedMatchesSql } from './aliases.ts';
 import { LAST_ERASURES, recordErasure, revokeForErasure, STILL_ERASED } from './erasures.ts';
+import { IS_NO_CODE } from './name-forms.ts';
 import { enrol, identify, IS_TWIN_OF_ERASED } from './people.ts';
-import { CASELESS, nameCodeSql, namesakesOf, namingOf, normalFormOf } from './spellings.ts';
+import { nameCodeSql, namesakesOf, namingOf, normalFormOf } from './spellings.ts';
 
 export { MAX_NAME_LENGTH as MAX_SUBJECT_LENGTH } from '@scs/ingest';
 
@@ -19,26 +20,28 @@ export const subjectId = async (sql: Sql, subject: string): Promise<bigint | und
   // As in `identify`, an address that was erased keeps its one account in every letter case.
   const [twin] = await sql.rows(
     `SELECT id FROM (SELECT id, subject AS name FROM subjects WHERE id IN (${caseTwins.map(({ id }) => id).join()}))
-       SEMI JOIN erasures USING (id) WHERE ${CASELESS} ORDER BY id`,
+       SEMI JOIN erasures USING (id) WHERE ${IS_NO_CODE} ORDER BY id`,
   );
   return twin?.['id'] as bigint | undefined;
 };
 
 /**
  * A restore leaves accounts without their names until their files come again. This gives one its
- * name back, and creates no account.
+ * name back, and creates no account. It returns that account, whose twins the caller must search for.
  */
-export const recallName = async (sql: Sql, subject: string, subjectKey: string): Promise<void> => {
+export const recallName = async (sql: Sql, subject: string, subjectKey: string): Promise<bigint | undefined> => {
   const isErased = `id IN (SELECT id FROM ${STILL_ERASED})`;
   const named = `subjects WHERE name_code = ${nameCodeSql('$subject')} AND subject = $subject`;
-  if (!(await isAnyUnnamed(sql)) || (await sql.hasRows(named, { subject }))) return;
+  if (!(await isAnyUnnamed(sql)) || (await sql.hasRows(named, { subject }))) return undefined;
   await sql.run('CREATE OR REPLACE TEMP TABLE recalled AS SELECT $subject AS written', { subject });
   // `identify` fills the temporary table `people`, and sets `spelling` only for an account without
   // a name. `enrol` then names the accounts that remain in that table.
   await identify(sql, 'recalled', subjectKey);
   await sql.run(`DELETE FROM people WHERE spelling IS NULL OR ${isErased}`);
   await enrol(sql, subjectKey);
+  const [row] = await sql.rows('SELECT id FROM people');
   await sql.dropTables('recalled', 'people');
+  return row?.['id'] as bigint | undefined;
 };
 
 /** Checks whether a restore has left this subject's account without its name. */

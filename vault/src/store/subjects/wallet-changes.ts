@@ -8,10 +8,10 @@ import { hasDividendLeaves } from '../dividends/leaves.ts';
 import { ownersWhere, saveWalletOwner, walletOwner, type WalletOwner } from '../dividends/payout-accounts.ts';
 import { activated, activeOf, cancelled, requested, waitingOf } from '../dividends/wallet-history.ts';
 import type { ListedWallet, PayoutAccount, Wallets } from '../dividends/wallet-history.ts';
-import { appendEntries, appendJournal } from '../journaling/table.ts';
+import { appendJournal } from '../journaling/table.ts';
 import type { VaultStore } from '../vault-store.ts';
 import { appendAccessLog, type AccessKind } from './access-log.ts';
-import { updateAliases, WITHOUT_ALIAS } from './aliases.ts';
+import { journalNameOf } from './naming.ts';
 import { enrolOne, subjectId } from './subjects.ts';
 
 /** An older wallet stays listed only while it is active or has a payout. */
@@ -73,7 +73,7 @@ export const requestWallet = async (
   // After a restore, a sign-in recalls no erased name, and she may not have consented again.
   if (owner.payee === undefined && (await sql.hasRows(`erasures WHERE id = ${subject}`)))
     await store.attach(sql, subject);
-  await appendEntries(sql, 'aliases', updateAliases(sql, subjectKey, `FROM ${WITHOUT_ALIAS} WHERE id = ${subject}`));
+  await journalNameOf(sql, subjectKey, subject);
   return true;
 };
 

@@ -26,6 +26,8 @@ import { consentMarkOf, consentReceipt, type ConsentMark } from './commitments.t
 export interface Prepared {
   /** The records' versions at the first run. Later imports need not be in the snapshot. */
   versions?: readonly bigint[];
+  /** The time of the first run. Consents that end one after another would otherwise repeat the step for ever. */
+  time?: number;
   /** The subjects who cannot afford the task, as of the usage's reservation `after`. */
   overspent?: { readonly after: bigint | undefined; readonly subjects: SubjectSet };
   /** The step has the ledger's turn, so it may change a cohort in several runs. */
@@ -53,9 +55,13 @@ export const WORDS_PER_STEP = 8_192;
 type Asked = Pick<Reservation, 'domain' | 'usage' | 'ask' | 'join'>;
 
 /** Returns who consents to the task's usage and, for a join, to matching as well (C4). */
-const consentingTo = async ({ sql, cache }: TaskStepContext, { usage, join }: Asked): Promise<SubjectSet> => {
-  const toUsage = await cache.sets.consenting(sql, usage, cache.consentsAt);
-  return join ? intersection(toUsage, await cache.sets.consenting(sql, 'matching', cache.consentsAt)) : toUsage;
+const consentingTo = async (
+  { sql, cache, prepared, now }: TaskStepContext,
+  { usage, join }: Asked,
+): Promise<SubjectSet> => {
+  const time = (prepared.time ??= now());
+  const toUsage = await cache.sets.consenting(sql, usage, cache.consentsAt, time);
+  return join ? intersection(toUsage, await cache.sets.consenting(sql, 'matching', cache.consentsAt, time)) : toUsage;
 };
 
 /** Returns a snapshot that is new enough for the step. Throws Unprepared if one must be cut. */
@@ -196,7 +202,8 @@ export const lacksSnapshot = ({ snapshot, state }: Reservation): boolean => snap
  */
 export const refreshReservation = async (step: TaskStepContext, known: Reservation): Promise<Reservation> => {
   const { sql, cache } = step;
-  if (!lacksSnapshot(known) && known.consentVersion === cache.consentsAt) return known;
+  const isCurrent = known.consentVersion === cache.consentsAt && !cache.sets.mayEnd(known.usage);
+  if (!lacksSnapshot(known) && isCurrent) return known;
   const newSnapshot = lacksSnapshot(known) ? snapshotFor(step, known.domain).snapshot : undefined;
   const charged = cache.sets.charged(known);
   const consenting = await consentingTo(step, known);

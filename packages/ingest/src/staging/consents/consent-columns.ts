@@ -95,6 +95,12 @@ export const latestInAnyZoneSql = (text: string, offsets: readonly UtcOffsetRang
   return `CASE WHEN ${lacksZone} OR ${abbreviatedZoneCheck(text).wrong} THEN ${written} + ${restOfDay} + ${MAX_LAG_MS} END`;
 };
 
+/** No zone is further ahead of UTC. */
+const MAX_LEAD_MS = 14 * 3_600_000;
+/** Like `earliestSql`, also for a time in an unknown zone. */
+export const earliestInAnyZoneSql = (text: string, offsets: readonly UtcOffsetRange[] | undefined): string =>
+  `${earliestSql(text, offsets)} - if(${latestInAnyZoneSql(text, offsets)} IS NULL, 0, ${MAX_LEAD_MS})`;
+
 const timeReader = (
   type: string,
   now: number,

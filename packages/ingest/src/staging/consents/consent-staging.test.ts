@@ -101,14 +101,6 @@ describe('the plain columns', () => {
     expect(notes).toEqual([expect.stringMatching(/^4 revocations have no readable time/)]);
   });
 
-  test.each([
-    [true, ['1 marketing']],
-    [false, undefined],
-  ])("whose time is a folder's (%s) date %j by the file", async (isPartition, expected) => {
-    const { datedByFile } = await staged([HEAD, `a;marketing;granted;${NOW}`], {}, { time: { isPartition } });
-    expect(datedByFile && (await sql.texts(`SELECT number || ' ' || usage FROM ${datedByFile}`))).toEqual(expected);
-  });
-
   test('take the earliest meaning of a local time for a grant, and the latest for a revocation', async () => {
     // Brazil last set its clocks back at the end of 16 February 2019.
     await expectDecisions(
@@ -178,7 +170,7 @@ describe('a mapping', () => {
     expect(notes).toEqual([
       expect.stringMatching(/^2 rows are of another purpose/),
       expect.stringMatching(/^1 rows grant from a time to come/),
-      expect.stringMatching(/^1 rows grant until a time to come/),
+      expect.stringMatching(/^1 rows end a consent at a time to come/),
     ]);
     expect(await undated()).toEqual(['undated']);
     expect(await sql.texts('SELECT table_name FROM duckdb_tables() WHERE temporary')).not.toContain('exported');

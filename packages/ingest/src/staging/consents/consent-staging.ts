@@ -1,10 +1,10 @@
 /** A file of consents is staged by its mapping, or else has the four plain columns. */
+import { DAY_MS } from '@scs/protocol/core';
 import type { ConsentMapping } from '@scs/protocol/resources';
 import { consentFieldsOf, unreadableTimeNotes } from '../../consent-mapping.ts';
 import type { Sql } from '../database/sql.ts';
 import type { FileTable } from '../file-table.ts';
 import { localOffsets, type UtcOffsetRange } from './local-time.ts';
-import { stagedRowsSql } from '../rows/staged-rows.ts';
 import { stage, type StagedFile, type StagingRules } from '../stage.ts';
 import { consentColumns, isUnreadableSql } from './consent-columns.ts';
 import { stageConsents } from './consent-table.ts';
@@ -31,25 +31,25 @@ const stagePlain = (
 ): Promise<StagedFile> =>
   withFormatErrors(table, async () => {
     const [, , state, time] = matchColumns(rules.expected, table.columns, table.shape);
-    const stageTable = async (readable: FileTable): Promise<StagedFile> => {
-      const staged = await stage(sql, readable, rules);
-      return time?.isPartition ? { ...staged, datedByFile: stagedRowsSql(staged) } : staged;
-    };
-    if (state?.type !== 'VARCHAR' || time?.type !== 'VARCHAR') return stageTable(table);
+    if (state?.type !== 'VARCHAR' || time?.type !== 'VARCHAR') return stage(sql, table, rules);
     const isOdd = `CASE WHEN lower(trim(${state.sql})) = 'revoked' THEN ${isUnreadableSql(`(${normalizeNameSql(time.sql)})`, now, offsets)} END`;
     const odd = await sql.countRows(`${table.source} WHERE ${isOdd}`);
-    if (odd === 0n) return stageTable(table);
+    if (odd === 0n) return stage(sql, table, rules);
     const dated = { ...time, sql: `if(${isOdd}, '${new Date(now).toISOString()}', ${time.sql})` };
     const columns = table.columns.map((column) => (column.name === time.name ? dated : column));
-    return stageTable({ ...table, columns, notes: [...table.notes, ...unreadableTimeNotes(odd)] });
+    return stage(sql, { ...table, columns, notes: [...table.notes, ...unreadableTimeNotes(odd)] }, rules);
   });
+
+/** An end up to ten years ahead gets the UTC offset of its own day. */
+const ENDS_AHEAD_MS = 3653 * DAY_MS;
 
 /** Returns the rules and the function that stage a file of consents. Throws ImportError. */
 export const consentStaging = (
   now: number,
   { mapping, timeZone = mapping?.timeZone }: ConsentReading,
 ): ConsentStaging => {
-  const offsets = timeZone === undefined ? undefined : localOffsets(timeZone, now);
+  const until = mapping?.revokedAt ? now + ENDS_AHEAD_MS : now;
+  const offsets = timeZone === undefined ? undefined : localOffsets(timeZone, until);
   const rules: StagingRules = mapping
     ? { expected: consentFieldsOf(mapping), others: 'ignore', unmatched: mapping.unmatched, csv: mapping.csv }
     : { expected: consentColumns(now, offsets), others: 'note', unmatched: 'refuse' };

@@ -34,7 +34,13 @@ import { asText, inUtcSql, regexMatchSql } from '../columns.ts';
 import type { UtcOffsetRange } from './local-time.ts';
 import { stage, type StagedFile } from '../stage.ts';
 import { withFormatErrors, type FileTable, type TableColumn } from '../table.ts';
-import { consentColumns, earliestSql, isUnreadableSql, latestInAnyZoneSql } from './consent-columns.ts';
+import {
+  consentColumns,
+  earliestInAnyZoneSql,
+  earliestSql,
+  isUnreadableSql,
+  latestInAnyZoneSql,
+} from './consent-columns.ts';
 
 export interface ConsentReading {
   readonly mapping: ConsentMapping;
@@ -132,7 +138,8 @@ const objectsSql = ({ objections = [] }: ConsentMapping, cells: Cells): string =
  *   granted         April            granted  April
  *   granted  March  July             granted          with `is_early`: counted, and not stored
  *   granted  March         May       revoked  May     the end has passed
- *   granted  March         December  granted  March   with `ends_later`, which a note counts
+ *   granted  March         December  granted  March   with its `ends`
+ *                          December  revoked  June    with its `ends` and `is_only_end`: no revocation yet
  *   granted  May           March     revoked  May     an end before the start counts from the start
  *   revoked                          revoked  June    without a time or `exportedAt`: from now
  *            March                                    no decision
@@ -165,7 +172,8 @@ const decisionsSql = ({ mapping, now, offsets }: ConsentReading, reading: UsageR
   // A bound that is no real time becomes the row's time, so that the row is refused.
   const judged = `SELECT *,
       end_text IS NOT NULL AND coalesce(end_ms <= ${now}, true) AS has_ended,
-      coalesce(end_ms >= ${EARLIEST_TIME} AND end_ms < start_ms, false) AS ends_before_start
+      coalesce(end_ms >= ${EARLIEST_TIME} AND end_ms < start_ms, false) AS ends_before_start,
+      end_text IS NOT NULL AND NOT has_ended AND stated IS NULL AS is_only_end
     FROM (${instants})`;
 
   const { exportedAt } = mapping;
@@ -174,16 +182,17 @@ const decisionsSql = ({ mapping, now, offsets }: ConsentReading, reading: UsageR
       ? `if(stated = 'revoked', '${new Date(now).toISOString()}', NULL)`
       : quoteLiteral(exportedAt);
   const time = `CASE
+    WHEN is_only_end THEN '${new Date(now).toISOString()}'
     WHEN has_ended AND NOT ends_before_start THEN end_text
     WHEN NOT has_ended AND from_text IS NOT NULL AND from_ms IS NULL THEN from_text
     ELSE coalesce(start_text, from_text, ${untimed}) END`;
   return `SELECT number, subject, '${usage}' AS usage,
-      if(has_ended, 'revoked', stated) AS state,
+      if(has_ended OR is_only_end, 'revoked', stated) AS state,
       ${time} AS time, stated, if(start_text IS NULL, row_time, NULL) AS odd_time, has_own_time,
       ${exportedAt === undefined} AND NOT has_ended AND stated = 'revoked' AND start_text IS NULL AS is_undated,
       NOT has_ended AND coalesce(from_ms > ${now}, false) AS is_early,
-      end_text IS NOT NULL AND NOT has_ended AS ends_later
-    FROM (${judged}) WHERE has_ended OR stated IS NOT NULL`;
+      CASE WHEN NOT has_ended THEN ${mapping.revokedAt ? earliestInAnyZoneSql('end_text', offsets) : 'NULL::BIGINT'} END AS ends, is_only_end
+    FROM (${judged}) WHERE end_text IS NOT NULL OR stated IS NOT NULL`;
 };
 
 interface ExportedColumns {
@@ -220,7 +229,7 @@ const createDecisions = async (
   await sql.run(`CREATE OR REPLACE TEMP TABLE decisions AS ${decisions.join(' UNION ALL ')}`);
   const silent = await sql.countRows('exported WHERE number NOT IN (SELECT number FROM decisions)');
   const early = await sql.deleteRows('decisions WHERE is_early');
-  const ending = await sql.countRows("decisions WHERE ends_later AND state = 'granted'");
+  const ending = await sql.countRows("decisions WHERE ends IS NOT NULL AND (state = 'granted' OR is_only_end)");
   return { silent: Number(silent), early: Number(early), ending: Number(ending) };
 };
 
@@ -267,7 +276,12 @@ const stageDecisions = async (
   const losses = staged.losses.map((loss) =>
     loss.reason === 'Missing' && loss.column === names.time ? { ...loss, ...untimedGrant(mapping) } : loss,
   );
-  return { ...staged, losses, datedByFile: '(FROM decisions WHERE NOT has_own_time)' };
+  return {
+    ...staged,
+    losses,
+    datedByFile: '(FROM decisions WHERE NOT has_own_time)',
+    hasTimesOfActs: mapping.timeIsOwnAct === true,
+  };
 };
 
 /** Like `stage`, for an export of consents. Throws ImportError. */
@@ -278,5 +292,7 @@ export const stageConsents = (sql: Sql, table: FileTable, reading: ConsentReadin
     await sql.dropTables('exported');
     const odd = await dateOddRevocations(sql, reading);
     const notes = [...table.notes, ...consentNotes(absent, counts), ...unreadableTimeNotes(odd)];
-    return stageDecisions(sql, { ...table, notes }, reading, subject);
+    const staged = await stageDecisions(sql, { ...table, notes }, reading, subject);
+    const hasEnds = reading.mapping.revokedAt?.some((column) => cells.has(column));
+    return hasEnds ? { ...staged, ends: '(SELECT number, usage, ends, is_only_end FROM decisions)' } : staged;
   });

@@ -7,7 +7,10 @@ export type Row = Record<string, unknown>;
 
 export type Values = Readonly<Record<string, Parameter>>;
 
-/** Statements within one transaction. `from` is what follows FROM, with any conditions. */
+/**
+ * Statements within one transaction. `from` is what follows FROM, with any conditions. Unless it is given, the
+ * parameter `$clock` is the present Unix time in milliseconds.
+ */
 export interface Sql {
   run(sql: string, values?: Values): Promise<void>;
   rows(sql: string, values?: Values): Promise<readonly Row[]>;
@@ -42,9 +45,10 @@ const QUOTED = /'[^']*'|"[^"]*"/g;
 const bindParameters = (sql: string, values: Values): Record<string, DuckDBValue> | undefined => {
   const names = new Set([...sql.replaceAll(QUOTED, '').matchAll(/\$([a-z][A-Za-z]*)/g)].map(([, name]) => name!));
   if (names.size === 0) return undefined;
+  const given: Values = { clock: BigInt(Date.now()), ...values };
   return Object.fromEntries(
     [...names].map((name) => {
-      const value = values[name];
+      const value = given[name];
       if (value === undefined) throw new RangeError(`no value for $${name}`);
       return [name, bindable(value)];
     }),
