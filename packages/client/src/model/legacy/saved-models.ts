@@ -3,9 +3,15 @@ import { unitsOf, type PlanFeature, type Tree } from '@scs/protocol/plan';
 import type { FittedModel, ModelTree } from '@scs/planner/formats';
 import { ELEMENT } from '../onnx-file.ts';
 import { matrix, vector, withChance, type Body, type Scoring } from '../onnx-parts.ts';
-import type { Weights } from '../../spec-train/weights.ts';
 
-type WeightsOfKind<K> = Extract<Weights, { kind: K }>;
+interface Logistic {
+  readonly intercept: number;
+  readonly weights: readonly number[];
+}
+interface Forest {
+  readonly intercept: number;
+  readonly trees: readonly Tree[];
+}
 
 /**
  * The score is the intercept plus each weight times its feature x, scaled to lie from 0 to 1:
@@ -14,7 +20,7 @@ type WeightsOfKind<K> = Extract<Weights, { kind: K }>;
  *
  * The graph computes both for every feature, and gives the unused scale a weight of 0.
  */
-const logistic = (features: readonly PlanFeature[], { intercept, weights }: WeightsOfKind<'logistic'>): Body => ({
+const logistic = (features: readonly PlanFeature[], { intercept, weights }: Logistic): Body => ({
   constants: {
     one: vector([1]),
     intercept: vector([intercept]),
@@ -38,7 +44,7 @@ const logistic = (features: readonly PlanFeature[], { intercept, weights }: Weig
  * outcomes yes, no, yes select leaf 5. All trees' leaves lie in one vector, and `first_leaves` has
  * each tree's offset in it. The score is the intercept plus the selected leaves.
  */
-const forest = ({ intercept, trees }: WeightsOfKind<'trees'>): Body => ({
+const forest = ({ intercept, trees }: Forest): Body => ({
   constants: {
     intercept: vector([intercept]),
     split_features: { ...matrix(trees.map(({ splits }) => splits.map(({ feature }) => feature))), element: 'int64' },
@@ -60,8 +66,8 @@ const forest = ({ intercept, trees }: WeightsOfKind<'trees'>): Body => ({
   ],
 });
 
-export const savedScoring = (features: readonly PlanFeature[], weights: WeightsOfKind<'logistic' | 'trees'>): Scoring =>
-  withChance(weights.kind === 'trees' ? forest(weights) : logistic(features, weights));
+export const savedScoring = (features: readonly PlanFeature[], weights: Logistic | Forest): Scoring =>
+  withChance('trees' in weights ? forest(weights) : logistic(features, weights));
 
 /**
  * Flattens a nested tree into one split for each level. All nodes of a level share their split, and
