@@ -39,6 +39,28 @@ test('--min-people decides what is listed', async () => {
   expect(out).toContain('diagnosis: [flu, gout]');
 });
 
+test("several sites' files give lists and ranges that suit each", async () => {
+  const sites = [
+    { path: join(folder, 'general.csv'), people: 80, diagnoses: ['asthma', 'diabetes'], most: 2 },
+    { path: join(folder, 'renal.csv'), people: 40, diagnoses: ['Diabetes', 'kidney disease'], most: 9 },
+  ];
+  for (const { path, people, diagnoses, most } of sites) {
+    const lines = Array.from(
+      { length: people },
+      (_, i) => `${i},${diagnoses[i % 2]},${(1 + (i / people) * (most - 1)).toFixed(2)}`,
+    );
+    writeFileSync(path, ['patient_id,diagnosis,creatinine', ...lines].join('\n'));
+  }
+  const { out } = await tableNew('patient', '--from', ...sites.map(({ path }) => path));
+  expect(out).toContain('diagnosis: [asthma, diabetes, kidney disease]');
+  expect(out).toContain('range: [0, 10]');
+
+  const catalogue = join(folder, 'patient.yaml');
+  writeFileSync(catalogue, out);
+  for (const { path } of sites)
+    expect((await symphony(['table', 'check', path, '--catalogue', catalogue])).code).toBe(0);
+});
+
 test.each([
   [['Study.My Patients', '--from', file], 'Write study.my_patients.'],
   [['patient'], '--from FILE'],

@@ -25,7 +25,7 @@ const MAX_SOURCES = 32;
 const OPTIONS = {
   from: {
     value: 'FILE',
-    help: 'the records, in any format that a Vault reads; repeat it for the files of other sites\nor a folder with a file for each table, or postgresql://USER@HOST/DATABASE, with their keys and links',
+    help: 'the records, in any format that a Vault reads; add the files of other sites, so that lists and ranges suit all\nor a folder with a file for each table, or postgresql://USER@HOST/DATABASE, with their keys and links',
   },
   'without-people': {
     value: 'A,B',
@@ -177,7 +177,8 @@ const inferredTables = async (
   minimumPeople: number,
 ): Promise<{ readonly tables: readonly TableWithFiles[]; readonly notes: readonly Note[] }> => {
   const { text, texts, positionals, signal } = invocation;
-  const paths = texts('from');
+  // A shell expands --from *.csv to one value of the option, and further arguments.
+  const paths = texts('from').length > 0 ? [...texts('from'), ...positionals.slice(1)] : [];
   const { inferFromFiles, inferFromFolders, isDatabaseUrl } = await import('@scs/trial');
   // PATH/. exists only for a folder. A database counts as one, because it has several tables too.
   const hasFolder = paths.some((path) => isDatabaseUrl(path) || existsSync(`${path}/.`));
@@ -205,15 +206,15 @@ const inferredTables = async (
 };
 
 export const tableNew = defineCommand({
-  usage: `kubectl symphony table new NAME --from FILE [--subject COLUMN] > NAME.yaml
+  usage: `kubectl symphony table new NAME --from FILE [FILE...] [--subject COLUMN] > NAME.yaml
 kubectl symphony table new [PREFIX] --from FOLDER [--subject TABLE.COLUMN] > tables.yaml`,
   about: `Prints the description of a table, with the types, lists and ranges that its file suggests. It needs no cluster.
 Every member of the group can read a description once you propose it, so read it first. It lists no value of fewer
 than --min-people people, and no names, addresses or free text. Its ranges are rounded outward.
 A database's enum lists all its labels.`,
   options: OPTIONS,
-  footer: '  kubectl symphony table new study.patient --from north.csv --subject id > patient.yaml',
-  arguments: 1,
+  footer: '  kubectl symphony table new study.patient --from north.csv south.csv --subject id > patient.yaml',
+  arguments: Infinity,
   run: quietIfInterrupted(async (invocation) => {
     const minimumPeople = minimumPeopleOf(invocation);
     const { tables, notes: databaseNotes } = await inferredTables(invocation, minimumPeople);

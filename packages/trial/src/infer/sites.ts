@@ -72,6 +72,22 @@ const differentSpellings = (column: Evidence, values: readonly CountedValue[]): 
   return undefined;
 };
 
+/**
+ * Unites the values that sites write in different letter cases, under the commonest spelling. An import brings the
+ * others into the listed case. Spellings that one file has side by side may mean different things, and stay apart.
+ */
+export const inOneCase = (values: readonly CountedValue[]): CountedValue[] =>
+  [...Map.groupBy(values, ({ value }) => value.toLowerCase()).values()].flatMap((spellings) => {
+    const [usual] = spellings.toSorted((a, b) => b.rows - a.rows);
+    const inFiles = usual!.rowsByFile.map((_, file) =>
+      spellings.map(({ rowsByFile }) => rowsByFile[file]!).filter(Boolean),
+    );
+    if (inFiles.some((counts) => counts.length > 1)) return spellings;
+    // One person may be in both files, so the people are not added up.
+    const people = Math.max(...spellings.map((one) => one.people));
+    return { ...usual!, rows: rowsOf(spellings), rowsByFile: inFiles.map(([rows = 0]) => rows), people };
+  });
+
 /** Notes the categories that one site has and another lacks, and those with two spellings. */
 export const categoryNotes = (column: Evidence, values: readonly CountedValue[]): readonly Note[] => {
   const difference = differentWords(column, values) ?? differentSpellings(column, values);

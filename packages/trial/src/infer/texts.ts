@@ -9,7 +9,7 @@ import { MAX_COMMON_VALUES, MAX_LISTED_VALUES } from '@scs/protocol/catalogue';
 import { MAX_TEXT_CHARACTERS } from '@scs/protocol/sql';
 import type { Evidence, InferredColumn } from './inferred-column.ts';
 import { mayBeListed, NAMES, personalByContent, type Personal } from './personal.ts';
-import { categoryNotes } from './sites.ts';
+import { categoryNotes, inOneCase } from './sites.ts';
 import { strayNote } from './stray-cells.ts';
 
 /** Up to this many codes, such as those of shops, count as categories and may be listed. */
@@ -118,7 +118,10 @@ const listProblem = (column: Evidence): string | undefined => {
 };
 
 /** `reason` says why the column has no other type. */
-export const asText = (column: Evidence, reason?: Note): InferredColumn => {
+export const asText = (written: Evidence, reason?: Note): InferredColumn => {
+  const united = { ...written, values: inOneCase(written.values) };
+  // Only a list changes the case of a value, and the case of a code counts.
+  const column = listProblem(united) || isKeyHeading(written.heading) ? written : united;
   if (column.longest > MAX_TEXT_LENGTH)
     return { notes: [noteOf('column-left-out', `is left out: it has texts of over ${MAX_TEXT_LENGTH} characters`)] };
   const personal = personalByContent(column.values);
