@@ -6,7 +6,7 @@ import type { Note } from '@scs/protocol/core';
 import { UsageError } from '@scs/client/core';
 import { withinLimit, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
-import { Trial, type TrialOptions, type TrialRecords } from '@scs/trial';
+import { isAboutOutsideValues, Trial, type TrialOptions, type TrialRecords } from '@scs/trial';
 import { briefNotes, FORMATS, printAnswer, type PrintableAnswer } from '@scs/client/sql';
 import { lacking, quietIfInterrupted, type Invocation, type InvocationOf } from '../shell/command.ts';
 import { formatOf } from '../shell/options.ts';
@@ -48,7 +48,9 @@ const trialOptions = (invocation: TryInvocation, hooks: TrialHooks): TrialOption
     signal,
     onQuote: ({ preparation: { report }, warnings }) => {
       if (report.today) err(`current_date is ${report.today}.`);
-      const printedWarnings = hooks.isBrief ? briefNotes(warnings) : warnings;
+      // The answer itself has the notes on values outside a range.
+      const ofQuote = warnings.filter((note) => !isAboutOutsideValues(note));
+      const printedWarnings = hooks.isBrief ? briefNotes(ofQuote) : ofQuote;
       // A trial spends nothing, so it does not matter how long the budget would last.
       for (const { code, text } of printedWarnings) if (code !== 'budget-pace') err(`Warning: ${text}`);
     },

@@ -70,6 +70,7 @@ export { HeaderError, ImportError, RowError } from './import-error.ts';
 export { ADVISE_MAPPING, importNote, type ImportNote } from './import-note.ts';
 export { LOGGED, ownerOnly, prefixed, saySentence, sentence, type Progress, type Sentence } from './progress.ts';
 export { deletionNote, matchRateText, secondRowFault, sharedKeyFault } from './notes.ts';
+export { outsideColumnsOf } from './outside-columns.ts';
 export { propose } from './propose.ts';
 export { HEADER_ROWS, lacksHeader, secondHeaderProblem } from './guess/header.ts';
 export { missingCodeNotes } from './guess/missing-codes.ts';

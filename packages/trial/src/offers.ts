@@ -18,16 +18,19 @@ export const offersOf = (vaults: readonly TrialVault[], catalogue: Catalogue, po
     odometers: () => Promise.resolve(undefined),
     vaultSlots: (domain) =>
       Promise.resolve(
-        vaults
-          .filter(({ tables }) => tables.some((name) => domainObject({ name }) === domain))
-          .map(({ vault, people, labels }) => ({
+        vaults.flatMap(({ vault, tables, people, labels, outside = [] }) => {
+          const place = tables.findIndex((name) => domainObject({ name }) === domain);
+          if (place < 0) return [];
+          return {
             vault,
             state: 'Serving',
             sizeBand: sizeBandOf(people, policy),
             classes: ['query', 'train', 'compute'],
             ...(labels && { labels: [...labels] }),
+            ...(outside[place] && { outside: outside[place] }),
             ...(identifiers.length > 0 && { matching: { identifiers, partners, hosts: [] } }),
-          })),
+          };
+        }),
       ),
   };
 };

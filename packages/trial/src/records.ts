@@ -5,6 +5,7 @@
  */
 import type { Message } from '@scs/protocol/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
+import type { OutsideColumns } from '@scs/protocol/resources';
 import type { Report } from '@scs/client/planner';
 import type { LocalSnapshot } from '@scs/executor';
 import type { Origin } from './files/declarations.ts';
@@ -15,6 +16,8 @@ export interface TrialVault {
   readonly tables: readonly string[];
   readonly people: number;
   readonly labels?: readonly string[] | undefined;
+  /** The columns that its mappings clamp or drop, in the order of `tables`. */
+  readonly outside?: readonly (OutsideColumns | undefined)[] | undefined;
 }
 
 export type TrialSnapshot = Pick<LocalSnapshot, 'run' | 'unboundedSums' | 'peopleByKey' | 'featureRows'>;

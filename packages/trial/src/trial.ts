@@ -142,6 +142,9 @@ const truthsOf = async (
  */
 const SEEN_IN_ROWS = new Set<NoteCode>(['currencies-listed']);
 
+/** The truth has the same values as the answer, so only these notes tell of the bias. */
+export const isAboutOutsideValues = ({ code }: Note): boolean => code === 'values-clamped' || code === 'values-dropped';
+
 const comesFirst = ({ code }: Note): boolean => code === 'differs-from-database';
 
 /** Noise can make a run fail, as by a bound that puts the accuracy out of reach. */
@@ -395,6 +398,7 @@ export class Trial {
         ...truths.flatMap(({ notes }) => notes.filter(comesFirst)),
         this.warning,
         ...asked.warnings,
+        ...quote.warnings.filter(isAboutOutsideValues),
         ...answer.warnings,
       ],
       tasks: answer.tasks,

@@ -213,6 +213,8 @@ const OF_QUOTES = {
   'escrow-unchecked': 'warning',
   'noise-expected': 'warning',
   'outside-period': 'warning',
+  'values-clamped': 'warning',
+  'values-dropped': 'warning',
   'program-unknown': 'warning',
   'rejection-expected': 'warning',
   'rule-refuses': 'warning',

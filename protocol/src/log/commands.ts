@@ -22,6 +22,7 @@ import { VaultLabel } from '../resources/vault-choice.ts';
 import { proofFindings, ReplayReport } from '../task/challenge.ts';
 import { ChallengeSpec } from '../resources/challenge.ts';
 import { CounterStatement } from './legacy/counter.ts';
+import { OutsideColumns } from '../resources/outside-values.ts';
 import { UnsuppliedColumn, UnsuppliedColumns } from '../task/unsupplied.ts';
 
 const uid = z.string().regex(/^[0-9a-f-]{1,64}$/);
@@ -76,6 +77,8 @@ export const VaultOffer = z.strictObject({
         fields: z.array(z.string().min(1).max(100)).min(1).max(MAX_OFFERED_FIELDS).exactOptional(),
         /** The columns that its imports have not filled. No rule depends on it. */
         unsupplied: z.array(UnsuppliedColumn).min(1).max(MAX_OFFERED_FIELDS).exactOptional(),
+        /** The columns that its imports' mappings clamp or drop. No rule depends on it. */
+        outside: z.strictObject(OutsideColumns.shape).exactOptional(),
       }),
     )
     .min(1)

@@ -122,3 +122,4 @@ export {
   TablesReport,
   type MissingImports,
 } from './tables-report.ts';
+export { EVERY_COLUMN, MAX_OUTSIDE_COLUMNS, OutsideColumns } from './outside-values.ts';

@@ -18,6 +18,7 @@ import { taskClasses, usages } from '../governance/policy.ts';
 import { Condition, Proof, type Resource } from './common.ts';
 import { MAX_RULES, SealedRule } from './vault-rules.ts';
 import { Matching } from './matching.ts';
+import { OutsideColumns } from './outside-values.ts';
 import { Address, CoveredPeriod, Decimal, DigestHex, Hex, PublicKey, Timestamp } from '../core/schemas.ts';
 import { Home, MasterNumbers } from '../governance/homes.ts';
 
@@ -287,6 +288,9 @@ export const DomainStatus = z.object({
         fields: z.array(z.string().max(100)).max(1000).optional().describe('Fields that it says it has; absent = all.'),
         unsupplied: z.array(z.string().max(201)).max(1000).optional().describe('Columns that it does not supply.'),
         rules: z.array(SealedRule).max(MAX_RULES).optional().describe('Submitters that have a rule here.'),
+        outside: OutsideColumns.optional().describe(
+          'Columns in which it says it has values outside the range or list.',
+        ),
         period: CoveredPeriod.optional().describe('The days that it says its records cover.'),
         matching: Matching.optional().describe('The joins that it takes part in.'),
         labels: z.array(z.string().max(63)).max(8).optional().describe('Labels by which a Task can choose it.'),

@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { someOf } from '../core/lists.ts';
+import { OutsideColumns } from './outside-values.ts';
 
 /** The imports that a restore lost, and that have neither returned nor been waived (B8). */
 const MissingImports = z.object({
@@ -19,6 +20,8 @@ export const TablesReport = z.object({
   isChangeWaiting: z.boolean(),
   /** By table, the columns that it does not supply. A table without any import has no entry. */
   unsupplied: z.record(z.string(), z.array(z.string())),
+  /** By table, the columns that the mappings of its imports clamp or drop. */
+  outside: z.record(z.string(), OutsideColumns).optional(),
   /** The unsupplied columns that the owner has yet to import or declare. */
   awaited: z.array(z.string()),
   missing: MissingImports.optional(),

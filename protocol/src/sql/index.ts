@@ -88,6 +88,7 @@ export {
   dateParts,
   Expression,
   MAX_LIST_LENGTH,
+  MIRRORED,
   periods,
   type DatePart,
   type Period,

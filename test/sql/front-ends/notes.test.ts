@@ -36,6 +36,8 @@ const PHRASES = {
   'threshold-raised': /though the task's minimum/,
   'too-few-people': /the fit needs about/,
   'value-matches-nothing': /cocoa'[^)]/,
+  'values-clamped': /count as the nearer end/,
+  'values-dropped': /count as missing/,
   'vaults-away': /may still be away/,
   'vaults-lacking': /will lack/,
   'vaults-not-asked': /are not asked/,
@@ -45,6 +47,8 @@ const LASTING: readonly Code[] = [
   'empty-audience-expected',
   'outside-period',
   'value-matches-nothing',
+  'values-clamped',
+  'values-dropped',
   'vaults-not-asked',
 ];
 
@@ -124,6 +128,8 @@ const CASES: readonly (readonly [readonly Code[], Published, Case])[] = [
   [['rejection-expected'], SPENT_IN_CEDAR, {}],
   [['vaults-away'], inCedar({ state: 'Away' }), {}],
   [['columns-unsupplied'], inCedar({ unsupplied: ['person.age'] }), {}],
+  [['values-clamped'], inCedar({ outside: { clamped: ['age'], dropped: [] } }), { where: 'age < 100 OR age * 2 > 17' }],
+  [['values-dropped'], inCedar({ outside: { clamped: [], dropped: ['age'] } }), {}],
   [['approval-lacking'], APPROVING, {}],
   [['rule-refuses'], await underRule({ usages: ['personal'] }), { quorum: 2 }],
   [['attribute-deprecated'], LARGE, { where: 'left_us' }],

@@ -128,12 +128,15 @@ const shapeOf = (
   { format }: ImportFile,
   source: string | undefined,
   replacesAll: boolean,
+  { clampOutside, dropOutside }: Partial<Mapping> = {},
 ): ImportShape => {
   const replaced = source === undefined ? 'table' : 'source';
   return {
     fields: staged.fields.filter(({ of, optional }) => of && !(optional && format === 'jsonl')).map(({ name }) => name),
     source: source ?? '',
     ...(replacesAll && { replaces: replaced }),
+    ...(clampOutside && { clampOutside }),
+    ...(dropOutside && { dropOutside }),
   };
 };
 
@@ -217,7 +220,7 @@ export const importRecords = (
     corrects: hasOneRow || replaces !== undefined || mapping?.changed === 'replace' || mapping?.deleted !== undefined,
     supersedes: supersededBy(options, replaces),
     stage: async (sql, table) => withSamePeople(sql, store.catalogue, domain, await stage(sql, table, rules)),
-    shapeOf: (staged) => shapeOf(staged, file, origin?.name ?? asSource, replacesAll),
+    shapeOf: (staged) => shapeOf(staged, file, origin?.name ?? asSource, replacesAll, mapping),
     load: (step) =>
       loadRecords({ ...step, domain, mapping: mapping ?? {}, hasOneRow, isUnordered, isAppended }, recordFile, store),
   };

@@ -4,6 +4,7 @@
  * A field is what the Vault stores, and a column is a name by which a task reads a field. Nothing
  * here reads a record.
  */
+import { outsideColumnsOf } from '@scs/ingest';
 import { isServed, lineageOf, recordAttributesOf, type Catalogue } from '@scs/protocol/catalogue';
 import { tablesUsed } from '@scs/protocol/plan';
 import type { TablesReport, VaultSpec } from '@scs/protocol/resources';
@@ -119,7 +120,7 @@ const lackingColumns = async (
 };
 
 /**
- * Reports unsupplied columns, missing imports and a waiting change of tables. Throws StoreError.
+ * Reports unsupplied, clamped and dropped columns, missing imports and a waiting change of tables. Throws StoreError.
  */
 export const tablesReport = (context: SupplyContext): Promise<TablesReport> =>
   context.store.database.read(async (sql) => {
@@ -128,6 +129,8 @@ export const tablesReport = (context: SupplyContext): Promise<TablesReport> =>
       const lacking = (await lackingColumns(sql, context, table)) ?? [];
       if (lacking.length > 0) report.unsupplied[table] = lacking.map(({ column }) => column).toSorted();
       report.awaited.push(...lacking.filter(({ isAwaited }) => isAwaited).map(({ column }) => column));
+      const outside = outsideColumnsOf(context.store.catalogue, table, await standingImports(sql, table));
+      if (outside) report.outside = { ...report.outside, [table]: outside };
     }
     const missing = await missingSummary(sql, context.store.domains);
     return { ...report, ...(missing && { missing }) };

@@ -359,6 +359,14 @@ test('S1: a Vault with changed tables stays Ready and tells its owner', () => {
   expect(register?.domains[0]?.unsupplied).toEqual(awaited);
 });
 
+test("a Vault's offer names the columns that its imports clamp", () => {
+  const outside = { clamped: ['spend'], dropped: [] };
+  const tables = { isChangeWaiting: false, unsupplied: {}, awaited: [], outside: { 'retail.purchase': outside } };
+  const { status, register } = decide({ certified, health: { ...health, tables } });
+  expect(status.state).toBe('Ready');
+  expect(register?.domains[0]?.outside).toEqual(outside);
+});
+
 const permitting = { ...vault, spec: VaultSpec.parse({ ...vault.spec, actors: [enterprise] }) };
 const unapplied = { reason: 'ObjectRefused', message: 'A label is missing.' };
 const ENFORCING = { specDigest: specDigest(permitting.spec) };

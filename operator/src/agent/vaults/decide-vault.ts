@@ -11,7 +11,7 @@ import type { Pod } from '../../kube/objects.ts';
 import { rfc3339, setCondition, type Condition, type NewCondition } from '../../kube/conditions.ts';
 import { diagnosePod, isReady, lastTermination, type Diagnosis } from '../pod-diagnosis.ts';
 import { whyNotEnforced } from './enforcement.ts';
-import { unsuppliedOf } from './offered-fields.ts';
+import { importedFactsOf } from './offered-fields.ts';
 import { lastBackupTime, restorableCondition } from './restorable.ts';
 import { diagnoseRetirement } from './retirement.ts';
 import { sourcesDigest } from './objects/source-objects.ts';
@@ -68,20 +68,20 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
 const offerToRegister = (input: JudgedInput): VaultOffer | undefined => {
   const { vault, health, certified } = input;
   if (!health || vault.spec.retired) return undefined;
-  const offer = offerOf(input, health, sealedRules(input), health.tables?.unsupplied);
+  const offer = offerOf(input, health, sealedRules(input), health.tables);
   if (!health.ready || isLoading(health) || offer.revision === certified?.revision) return undefined;
   return input.mastersReachable && vault.spec.enterprise === input.enterprise ? offer : undefined;
 };
 
 /**
  * Whether the masters hold the Vault's present offer. This ignores changes of the encrypted rules
- * and of the list of columns that the Vault does not supply. Both only inform submitters, so a
+ * and of the columns that the Vault lacks, clamps or drops. Both only inform submitters, so a
  * Vault stays Ready while they are being registered.
  */
 const isRegistered = (input: JudgedInput): boolean => {
   const { health, certified } = input;
   if (!health) return false;
-  return offerOf(input, health, certified?.rules, unsuppliedOf(certified)).revision === certified?.revision;
+  return offerOf(input, health, certified?.rules, importedFactsOf(certified)).revision === certified?.revision;
 };
 
 /** Updates the Vault's conditions, and drops those that do not apply any more. */

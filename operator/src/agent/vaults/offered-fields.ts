@@ -1,6 +1,6 @@
 /** An offer's fields come from the manifest and from headings, so they tell nothing of records. */
 import { MAX_OFFERED_FIELDS, type VaultOffer } from '@scs/protocol/log';
-import type { VaultSpec } from '@scs/protocol/resources';
+import type { OutsideColumns, VaultSpec } from '@scs/protocol/resources';
 import { wholeTable } from '@scs/protocol/task';
 
 type Manifest = Pick<VaultSpec, 'domains'> & Partial<Pick<VaultSpec, 'sources'>>;
@@ -26,8 +26,19 @@ export const withFields = (manifest: Manifest): VaultOffer['domains'] => {
 
 export type UnsuppliedByTable = Readonly<Record<string, string[] | undefined>>;
 
-export const unsuppliedOf = (offer: VaultOffer | undefined): UnsuppliedByTable =>
-  Object.fromEntries(offer?.domains.map(({ name, unsupplied }) => [name, unsupplied]) ?? []);
+/** The facts that a Vault's imports add to its offer, by table. */
+export interface ImportedFacts {
+  readonly unsupplied?: UnsuppliedByTable | undefined;
+  readonly outside?: Readonly<Record<string, OutsideColumns | undefined>> | undefined;
+}
+
+export const importedFactsOf = (offer: VaultOffer | undefined): ImportedFacts => {
+  const domains = offer?.domains ?? [];
+  return {
+    unsupplied: Object.fromEntries(domains.map(({ name, unsupplied }) => [name, unsupplied])),
+    outside: Object.fromEntries(domains.map(({ name, outside }) => [name, outside])),
+  };
+};
 
 export const withUnsupplied = (offer: VaultOffer['domains'], byTable: UnsuppliedByTable): VaultOffer['domains'] => {
   const lists = new Map(Object.entries(byTable));
@@ -35,5 +46,16 @@ export const withUnsupplied = (offer: VaultOffer['domains'], byTable: Unsupplied
   return offer.map((domain) => {
     const columns = lists.get(domain.name);
     return columns ? { ...domain, unsupplied: fits ? columns : [wholeTable(domain.name)] } : domain;
+  });
+};
+
+export const withImportedFacts = (
+  offer: VaultOffer['domains'],
+  { unsupplied = {}, outside = {} }: ImportedFacts,
+): VaultOffer['domains'] => {
+  const byTable = new Map(Object.entries(outside));
+  return withUnsupplied(offer, unsupplied).map((domain) => {
+    const columns = byTable.get(domain.name);
+    return columns ? { ...domain, outside: columns } : domain;
   });
 };

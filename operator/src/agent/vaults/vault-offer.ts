@@ -2,7 +2,7 @@
 import type { VaultOffer } from '@scs/protocol/log';
 import { permittedActors, VaultSpec, type Matching } from '@scs/protocol/resources';
 import { sameOffer, wholeMicroRho } from '@scs/protocol/rules';
-import { withFields, withUnsupplied, type UnsuppliedByTable } from './offered-fields.ts';
+import { withFields, withImportedFacts, type ImportedFacts } from './offered-fields.ts';
 import type { JudgedInput, VaultHealth, VaultInput } from './vault-input.ts';
 
 const MAX_OFFERED_ACTORS = 1000;
@@ -29,7 +29,7 @@ export const offerOf = (
   { vault, enterprise, certified, unenforced }: JudgedInput,
   health: VaultHealth,
   rules: VaultOffer['rules'],
-  unsupplied: UnsuppliedByTable = {},
+  imported: ImportedFacts = {},
 ): VaultOffer => {
   const spec = VaultSpec.parse(vault.spec);
   const isOutdated = unenforced?.reason === 'VaultOutdated';
@@ -40,7 +40,7 @@ export const offerOf = (
     enterprise,
     publicKey: health.publicKey,
     noiseKeyCommitment: health.noiseKeyCommitment,
-    domains: withUnsupplied(withFields(spec), unsupplied),
+    domains: withImportedFacts(withFields(spec), imported),
     // An outdated Vault can't be told to stop, so the masters must stop asking it.
     actors: isOutdated ? [] : permittedActors(spec).slice(0, MAX_OFFERED_ACTORS),
     sizeBand: spec.sizeBand,

@@ -7,14 +7,14 @@
  */
 import type { Policy } from '@scs/protocol/governance';
 import type { State } from '@scs/protocol/log';
-import type { DomainStatus } from '@scs/protocol/resources';
+import { EVERY_COLUMN, type DomainStatus } from '@scs/protocol/resources';
 import { sharesNoise } from '@scs/protocol/plan';
 import { isActiveEnterprise, isVaultAbsent, slotsIn, type DomainSlot } from '@scs/protocol/rules';
 import { wholeTable } from '@scs/protocol/task';
 
 /** The printer column shows this many names. The field `places` has all of them. */
 const MAX_NAMES = 10;
-/** Limits each kind of list over all slots: permissions, fields and unsupplied columns. */
+/** Limits each kind of list over all slots: permissions, fields, and unsupplied or altered columns. */
 const MAX_LISTED = 4000;
 /** The sealed rules of all slots have at most this many characters together. */
 const MAX_SEALED = 400_000;
@@ -31,7 +31,13 @@ interface DomainSlotStatus {
 const rowOf = (state: State, domain: string, policy: Policy, { vault, serves, lostIn }: DomainSlot): DomainSlotRow => {
   if (!serves) return { vault, state: 'Gone', ...(lostIn.length > 0 && { freeAfter: [...lostIn] }) };
   const offer = state.must('vault', vault);
-  const { classes = [], usages = [], fields, unsupplied } = offer.domains.find(({ name }) => name === domain) ?? {};
+  const {
+    classes = [],
+    usages = [],
+    fields,
+    unsupplied,
+    outside,
+  } = offer.domains.find(({ name }) => name === domain) ?? {};
   return {
     vault,
     state: isVaultAbsent(offer) ? 'Away' : 'Serving',
@@ -40,6 +46,7 @@ const rowOf = (state: State, domain: string, policy: Policy, { vault, serves, lo
     usages,
     ...(fields && { fields }),
     ...(unsupplied && { unsupplied }),
+    ...(outside && { outside }),
     active: isActiveEnterprise(state, offer.enterprise, policy),
     actors: offer.actors,
     programs: [offer.programs ?? []].flat(),
@@ -81,6 +88,16 @@ const limitUnsupplied = (rows: readonly DomainSlotRow[], domain: string): readon
   return rows.map((row) => (row.unsupplied ? { ...row, unsupplied: [wholeTable(domain)] } : row));
 };
 
+/** Replaces each list of clamped or dropped columns with `*` if there are too many. */
+const limitOutside = (rows: readonly DomainSlotRow[]): readonly DomainSlotRow[] => {
+  const count = rows.flatMap(({ outside }) => (outside ? [...outside.clamped, ...outside.dropped] : [])).length;
+  if (count <= MAX_LISTED) return rows;
+  const all = (columns: readonly string[]): string[] => (columns.length > 0 ? [EVERY_COLUMN] : []);
+  return rows.map(({ outside, ...row }) =>
+    outside ? { ...row, outside: { clamped: all(outside.clamped), dropped: all(outside.dropped) } } : row,
+  );
+};
+
 /** Keeps the rows' sealed rules until their total exceeds `MAX_SEALED`, and drops the rest. */
 const limitRules = (rows: readonly DomainSlotRow[]): readonly DomainSlotRow[] => {
   const limited: DomainSlotRow[] = [];
@@ -107,6 +124,7 @@ export const domainSlotStatus = (state: State, domain: string, policy: Policy): 
   rows = limitPermissions(rows);
   rows = limitFields(rows);
   rows = limitUnsupplied(rows, domain);
+  rows = limitOutside(rows);
   return {
     vaults: rows.length,
     away: rows.filter((row) => row.state === 'Away').length,

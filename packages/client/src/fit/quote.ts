@@ -30,7 +30,7 @@ import { budgetRequestOf, termsOf } from '../sql/asking/budget-request.ts';
 import { peopleOf, specTermsOf, type Cost, type QuoteContext, type Terms } from '../sql/asking/quote-context.ts';
 import { expectedPeople } from './expectations.ts';
 import { forecastOf, type FitForecast } from './forecast.ts';
-import { statementWarnings } from '../sql/asking/period-warnings.ts';
+import { statementWarnings } from '../sql/asking/statement-warnings.ts';
 import { deprecationsIn, quoteAt, UNSIGNED, type Quote, type UnsignedSpec } from '../sql/quote/quote.ts';
 
 export interface FitQuote extends Quote {

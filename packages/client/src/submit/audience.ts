@@ -6,7 +6,7 @@ import type { PlannedAudience } from '@scs/planner';
 import type { Genesis } from '@scs/protocol/governance';
 import { withRulesOn } from '../permissions/ruled-quote.ts';
 import { DEFAULT_BUDGET_PERCENT, termsOf, type QuoteRequest } from '../sql/asking/budget-request.ts';
-import { statementWarnings } from '../sql/asking/period-warnings.ts';
+import { statementWarnings } from '../sql/asking/statement-warnings.ts';
 import { specTermsOf, type QuoteContext } from '../sql/asking/quote-context.ts';
 import { resolveTask, withAvailability, type ResolvedTask } from './resolve-task.ts';
 import { longestDeadline, vaultsByGenesis, withQuorum } from '../task/sign-task.ts';

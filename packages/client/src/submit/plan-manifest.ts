@@ -68,7 +68,7 @@ import { quoteAudience } from './audience.ts';
 import { readOffers, readOrAssume, readReportContext, viewOf, type GroupView } from '../offers/group-view.ts';
 import { deprecationsIn, lastingNotes, quoteAt, withObstacleNoted, type Quote } from '../sql/quote/quote.ts';
 import type { Rules } from '../session-rules.ts';
-import { statementWarnings } from '../sql/asking/period-warnings.ts';
+import { statementWarnings } from '../sql/asking/statement-warnings.ts';
 import { quoteOf, type ReportQuote } from '../sql/asking/quote.ts';
 import { lastDaysAnnotation } from '../sql/asking/stored/validity.ts';
 

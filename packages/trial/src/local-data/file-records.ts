@@ -159,7 +159,9 @@ export const recordsFor = async (mentions: Mentions, options: FileOptions): Prom
   const data = await openData(scratch, options.data, { ...options, mentions, connections: closing });
   const explainedBy = (notes: readonly Note[]) => (cause: unknown) => Promise.reject(withNotes(cause, notes));
   const loaded = await mappedFiles(scratch, data, mentions, options).catch(explainedBy(data.notes));
-  const sides = await identifierSides(scratch.sql, loaded.catalogue, loaded.files).catch(explainedBy(data.notes));
+  const sides = await identifierSides(scratch.sql, loaded.catalogue, loaded.files, mentions).catch(
+    explainedBy(data.notes),
+  );
   // From here on the gate has judged the causes: it lists them in a refusal, or the mapping accepts them.
   const withoutCauses = (notes: readonly Note[]): Note[] => notes.filter((note) => !isCause(note));
   const imported = await importVaults(scratch, loaded, { ...options, mentions }, closing).catch(
@@ -171,7 +173,7 @@ export const recordsFor = async (mentions: Mentions, options: FileOptions): Prom
   const missedMatches = await otherRulesNotes(scratch.sql, sides, stored, !options.catalogue);
   const notes = [...imported.flatMap((vault) => vault.notes), ...missedMatches];
   const snapshots = new Map(imported.map(({ vault, snapshot }) => [vault, snapshot]));
-  const vaults = imported.map(({ vault, tables, people }) => ({ vault, tables, people }));
+  const vaults = imported.map(({ vault, tables, people, outside }) => ({ vault, tables, people, outside }));
   const declared = options.catalogue && (await declaredMatchRates(scratch.sql, options.catalogue, stored));
   for (const site of data.sites.values()) site.closeWhenIdle?.();
   const catalogue = withTrueRows(loaded.catalogue, files);

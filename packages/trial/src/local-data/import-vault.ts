@@ -4,7 +4,7 @@ import { ifSettable, mention, msg, noteOf, prefixedNote, type Note, type NoteCod
 import { ScsError } from '@scs/client/errors';
 import { formatNumber } from '@scs/client/sql';
 import { allRowsSql } from '@scs/executor';
-import { hasOneRowPerSubject, passGate, sqlNameOf } from '@scs/ingest';
+import { hasOneRowPerSubject, outsideColumnsOf, passGate, sqlNameOf } from '@scs/ingest';
 import { nearSubjectNotes } from '../files/near-subjects.ts';
 import { inFile, type Scratch } from '../files/scratch.ts';
 import { openSnapshot, tableWriter, writeRowForEach, writeSnapshot, type WrittenRecords } from '../files/snapshot.ts';
@@ -153,7 +153,8 @@ export const importVault = async (
     : await openLinked(tables, context);
   return {
     vault,
-    tables: Object.keys(paths),
+    tables: tables.map(({ domain }) => domain),
+    outside: tables.map(({ domain, mapping }) => outsideColumnsOf(context.catalogue, domain, [mapping])),
     people,
     files: tables.map(asReadFile),
     stored: tables.map(asStoredTable),

@@ -26,11 +26,14 @@ import { identifierName, type Catalogue } from '@scs/protocol/catalogue';
 import { mention, msg, noteOf, quoteIdentifier, quoteLiteral, type Message, type Note } from '@scs/protocol/core';
 import { inFile } from '../files/scratch.ts';
 import { stagingRules, type MappedFile } from '../import/import-file.ts';
+import type { Mentions } from '../names/mentions.ts';
 import type { StoredTable } from '../records.ts';
 
 /** One file's column of an identifier. */
 export interface IdentifierSide extends DistinctCells {
   readonly mapped: MappedFile;
+  /** The shortest name by which a mapping means this file alone. */
+  readonly fileName: string;
   /** The canonical attribute, such as `person.email`. */
   readonly attribute: string;
   readonly heading: string;
@@ -57,11 +60,15 @@ const SAMPLE_FOR_COUNTRIES = 200;
 /** A gain is notable from this share of the matches, and from so many cells of the sample. */
 const NOTABLE = { share: 0.01, cells: 5 };
 
-/** Samples each identifier that several Vaults have. It must precede the import, which closes the files. */
+/**
+ * Samples each identifier that several Vaults have, unless the statement does not name it. This must precede the
+ * import, which closes the files.
+ */
 export const identifierSides = async (
   sql: Sql,
   catalogue: Catalogue,
   files: readonly MappedFile[],
+  mentions: Mentions,
 ): Promise<IdentifierSide[]> => {
   const all = files.flatMap((mapped) =>
     stagingRules(catalogue, mapped.domain, mapped.mapping).expected.flatMap((field) => {
@@ -72,6 +79,9 @@ export const identifierSides = async (
   const sides: IdentifierSide[] = [];
   for (const { mapped, field, column } of all) {
     const { file } = mapped;
+    if (mentions.isGiven && !mentions.names(identifierName(field.name))) continue;
+    const name = basename(file.path);
+    const hasNamesake = files.some((other) => other !== mapped && basename(other.file.path) === name);
     if (!all.some((other) => other.field.name === field.name && other.mapped.file.vault !== file.vault)) continue;
     const given = file.settings.attributes?.find((one) => columnFinder([column])(one.column));
     const sample = await distinctCells(sql, file, { ...column, given }, SAMPLE).catch(inFile(file.path));
@@ -81,6 +91,7 @@ export const identifierSides = async (
     sides.push({
       ...sample,
       mapped,
+      fileName: hasNamesake ? file.path : name,
       attribute: field.name,
       heading: column.name,
       reading,
@@ -101,8 +112,8 @@ const hashing = (spell: HashingRule['spell']) => (cell: string) => {
   return spelled === undefined ? undefined : digestOf(spelled);
 };
 
-const mappingOption = ({ mapped, attribute, heading }: IdentifierSide, spelling: Spelling): Message =>
-  mention('mapping', `${basename(mapped.file.path)}=${settingText(identifierName(attribute), heading, spelling)}`);
+const mappingOption = ({ fileName, attribute, heading }: IdentifierSide, spelling: Spelling): Message =>
+  mention('mapping', `${fileName}=${settingText(identifierName(attribute), heading, spelling)}`);
 
 /** A table file names the rules itself. An inferred table follows the mapping. */
 const rulesAdvice = (other: IdentifierSide, hashed: NonNullable<Spelling['hashed']>, isInferred: boolean): Message => {
@@ -211,7 +222,7 @@ const judge = (plain: IdentifierSide, other: IdentifierSide, gains: readonly Gai
   const rules = hashed ?? 'exact';
   throw new ScsError(
     'IdentifiersDiffer',
-    msg`${finding} No table can match these. Export ${basename(other.mapped.file.path)} again, with plain values or with each hashed once by the rules "${rules}". To count without them, give ${mappingOption(other, { hashed: rules })}.`,
+    msg`${finding} No table can match these. Export ${other.fileName} again, with plain values or with each hashed once by the rules "${rules}". To count without them, give ${mappingOption(other, { hashed: rules })}.`,
   );
 };
 

@@ -11,6 +11,9 @@ const ImportShape = z.object({
   /** The source that the Vault read the file from. It is empty if a command sent the file. */
   source: z.string(),
   replaces: z.enum(['table', 'source']).optional(),
+  /** The mapping's settings of these names. */
+  clampOutside: z.array(z.string()).optional(),
+  dropOutside: z.array(z.string()).optional(),
 });
 export type ImportShape = z.infer<typeof ImportShape>;
 

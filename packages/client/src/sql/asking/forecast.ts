@@ -26,7 +26,7 @@ import {
   visiblePart,
 } from './budget/expected-error.ts';
 import { inUnitOf, isShownDirectly, rhoOf, type AggregateBudget } from './budget/split.ts';
-import { statementWarnings, type StatedPeriods } from './period-warnings.ts';
+import { statementWarnings, type StatedFacts } from './statement-warnings.ts';
 import type { Preparation } from './preparation.ts';
 import { peopleOf, withOnly, type QuoteContext } from './quote-context.ts';
 import type { ReleasedAnswer } from './stored/reuse.ts';
@@ -213,7 +213,7 @@ const columnForecast = (
 export const forecast = (
   preparation: Preparation,
   population?: number,
-  periods?: StatedPeriods,
+  stated: StatedFacts = {},
 ): StatementForecast[] => {
   const { report, reused } = preparation;
   const budgets = new Map(finalBudgets(preparation).map((budget) => [budget.aggregate.key, budget]));
@@ -228,7 +228,7 @@ export const forecast = (
         .filter(({ measures }) => measures.length > 0)
         .map((column) => columnForecast(column, statement, preparation, budgets)),
       warnings: [
-        ...statementWarnings({ ...statement, tables: report.tables }, { periods }),
+        ...statementWarnings({ ...statement, tables: report.tables }, stated),
         ...asked.flatMap((budget) => sizeWarnings(budget, preparation, population)),
       ],
     };
@@ -259,7 +259,7 @@ export const forecastIn = (preparation: Preparation, quoteContext: QuoteContext)
       columns: [],
       warnings: statementWarnings({ ...statement, tables: report.tables }, quoteContext),
     }));
-  if (!parts) return forecast(preparation, peopleOf(withOnly(quoteContext, report.only))?.most, quoteContext.periods);
+  if (!parts) return forecast(preparation, peopleOf(withOnly(quoteContext, report.only))?.most, quoteContext);
   const byPart = parts.map((part) => forecastIn(part, quoteContext));
   return report.statements.map((statement, i) =>
     forecastOfParts(

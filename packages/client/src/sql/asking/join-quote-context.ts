@@ -190,6 +190,7 @@ const mergeContexts = (
     terms: { ...first.terms, vaults: undefined, joined },
     availability: first.availability && { ...first.availability, able: vaults, asked: vaults, unable, away },
     periods: new Map(contexts.flatMap(({ periods = [] }) => [...periods])),
+    outside: contexts.flatMap(({ outside = [] }) => outside),
     joinedTables,
     vaults,
     quorum: vaults.length,

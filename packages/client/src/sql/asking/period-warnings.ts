@@ -1,16 +1,7 @@
 /** Warns of a statement that reads days for which the Vaults say that they have no records. */
-import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
+import { noteOf, type Note } from '@scs/protocol/core';
 import { formatDay, parseDay, type Table } from '@scs/protocol/sql';
-import {
-  assuming,
-  column,
-  scan,
-  valuesOf,
-  type Facts,
-  type PlannedRows,
-  type PlannedStatement,
-  type RelationTree,
-} from '@scs/planner';
+import { assuming, column, scan, valuesOf, type Facts, type RelationTree } from '@scs/planner';
 
 /** From the first day of any Vault to the last day of any. */
 export interface StatedPeriod {
@@ -61,17 +52,4 @@ export const periodWarnings = (readings: readonly Reading[], table: Table, perio
       ];
       return outside.length > 0 ? [warning(`days ${outside.join(' ')}`)] : [];
     });
-};
-
-/** The planner's warnings about a statement, and those about the days that it reads. */
-export const statementWarnings = (
-  planned: Pick<PlannedRows, 'tables' | 'warnings'> & (Reading | Pick<PlannedStatement, 'aggregates'>),
-  { periods }: { readonly periods?: StatedPeriods | undefined },
-): Note[] => {
-  const readings = 'relation' in planned ? [planned] : planned.aggregates;
-  const outside = planned.tables.flatMap((table) => {
-    const period = periods?.get(table.name);
-    return period ? periodWarnings(readings, table, period) : [];
-  });
-  return distinctNotes([...planned.warnings, ...outside]);
 };

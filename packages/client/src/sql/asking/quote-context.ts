@@ -53,6 +53,7 @@ import {
 } from '../../task/vault-availability.ts';
 import type { Setting } from './bounds/sum-bound.ts';
 import type { Target } from './budget/target-error.ts';
+import type { StatedOutside } from './outside-warnings.ts';
 import type { StatedPeriod, StatedPeriods } from './period-warnings.ts';
 import type { TaskRequest } from './runner.ts';
 import { chargesOf, microRhoOf, type Charge } from './sites/charge.ts';
@@ -98,6 +99,8 @@ export interface QuoteContext {
   readonly vaults: readonly AskedVault[];
   /** A table has one if each of its Vaults states one. */
   readonly periods?: StatedPeriods | undefined;
+  /** The columns that those Vaults clamp or drop, also in the tables that links lead to. */
+  readonly outside?: readonly StatedOutside[] | undefined;
   /** These Vaults offer related tables, but none of the report's. */
   readonly absent?: readonly string[];
   /** Set for a join. */
@@ -129,6 +132,12 @@ export interface QuoteContext {
 /** Kubernetes names have no underscores, so the masters name a Domain with dashes. */
 export const domainObject = ({ name }: Pick<Table, 'name'>): string => name.replaceAll('_', '-');
 
+/** The names of the tables, and then of those that their linked columns read. */
+const withLinked = (tables: readonly Table[]): string[] => {
+  const linked = tables.flatMap(({ columns }) => columns.flatMap(({ reads = [] }) => reads.map(({ table }) => table)));
+  return [...new Set([...tables.map(({ name }) => name), ...linked])];
+};
+
 /**
  * Reads one list of slots, which are Vaults' published offers, for each of `tables` and for each
  * table that their columns link to. If that makes several lists, an extra list is put first. It has
@@ -138,9 +147,9 @@ export const slotsOf = async (
   tables: readonly Table[],
   kube: PublishedOffers | undefined,
 ): Promise<(readonly PublishedSlot[])[]> => {
-  const linked = tables.flatMap(({ columns }) => columns.flatMap(({ reads = [] }) => reads.map(({ table }) => table)));
-  const names = [...new Set([...tables.map(({ name }) => name), ...linked])];
-  const slots = await Promise.all(names.map(async (name) => (await kube?.vaultSlots(domainObject({ name }))) ?? []));
+  const slots = await Promise.all(
+    withLinked(tables).map(async (name) => (await kube?.vaultSlots(domainObject({ name }))) ?? []),
+  );
   if (slots.length === 1) return slots;
   const serving = slots
     .slice(0, tables.length)
@@ -155,6 +164,22 @@ const periodOf = (vaults: readonly AskedVault[]): StatedPeriod | undefined => {
   if (periods.length === 0 || !periods.every((period) => period !== undefined)) return undefined;
   const days = periods.flatMap(({ first, last }) => [first, last]).toSorted();
   return { first: days[0]!, last: days.at(-1)! };
+};
+
+/** `slots` ends with those of each table of `withLinked`. */
+const outsideOf = (
+  tables: readonly Table[],
+  slots: readonly (readonly PublishedSlot[])[],
+  asked: readonly AskedVault[],
+): StatedOutside[] => {
+  const names = withLinked(tables);
+  return slots
+    .slice(-names.length)
+    .flatMap((ofTable, i) =>
+      ofTable.flatMap(({ vault, outside }) =>
+        outside && asked.some((one) => one.vault === vault) ? { ...outside, vault, table: names[i]! } : [],
+      ),
+    );
 };
 
 const requirementsOf = (terms: Terms): VaultRequirements => ({
@@ -218,6 +243,7 @@ export const quoteContextOf = async (
     availability,
     vaults,
     periods: new Map(tables.map(({ name }) => [name, periodOf(vaults)])),
+    outside: outsideOf(tables, slots, vaults),
     quorum,
     noiseShares,
     setting: {

@@ -56,7 +56,13 @@ export const deprecationsIn = (spec: UnsignedSpec, { catalogue, policy }: QuoteC
  * The masters can read a Task's notes. So each of these must follow from its spec, the catalogue
  * and the Vaults' public offers, and never from a sealed rule, a result or an unsigned option.
  */
-const LASTING: ReadonlySet<NoteCode> = new Set(['outside-period', 'vaults-not-asked', 'empty-audience-expected']);
+const LASTING: ReadonlySet<NoteCode> = new Set([
+  'outside-period',
+  'values-clamped',
+  'values-dropped',
+  'vaults-not-asked',
+  'empty-audience-expected',
+]);
 
 /** The notes that affect the numbers' meaning, and that the result can't show by itself. */
 export const lastingNotes = ({ warnings, quoteContext }: Pick<Quote, 'warnings' | 'quoteContext'>): Note[] => {
