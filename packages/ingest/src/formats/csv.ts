@@ -29,7 +29,7 @@ export interface CsvRow {
   readonly line: number;
 }
 export const MAX_ROW_LENGTH = 1024 ** 2;
-const DELIMITERS = [',', ';', '\t', '|'];
+const DELIMITERS = [',', ';', '\t', '|', '^'];
 const LINES_SEARCHED = 50;
 /** So many rows are compared with the header's width. */
 const ROWS_COMPARED = 20;
@@ -162,7 +162,7 @@ const isAsWideAsTable = (text: string, { cells, end, delimiter }: HeaderCandidat
 const OTHER_DELIMITER = /[^\p{L}\p{M}\p{N}_\-.'’"@/()[\]]|þ/gu;
 
 /**
- * Returns the delimiter of a file whose first line has none of the usual ones, such as `^` or Hive's Control-A. It
+ * Returns the delimiter of a file whose first line has none of the usual ones, such as `~` or Hive's Control-A. It
  * must split the first rows into equally many cells.
  */
 const unusualDelimiter = (text: string): string | undefined => {

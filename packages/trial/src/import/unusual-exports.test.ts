@@ -13,6 +13,8 @@ test('an apostrophe before a sign is no part of the number', async () => {
 
 test.each([
   ['Seen At^Who^Ad\n2026-03-02^u1^1,5\n2026-03-03^u2^2,5\n', '^'],
+  ['Impressions of March\n\nwho^ad\nu1^7\n', '^'],
+  ['who,area m^2,ad\nu1,7,a^b^c^d\n', ','],
   ['who\x01ad\nu1\x017\n', '\x01'],
   ['whoþad\nu1þ7\n', 'þ'],
   ['who ad site\nu1 7 a\n', ' '],
