@@ -444,6 +444,29 @@ spec:
                           required:
                             - actor
                             - sealed
+                      outside:
+                        description: Columns in which it says it has values outside the range or list.
+                        type: object
+                        properties:
+                          clamped:
+                            maxItems: 16
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 100
+                              description: A column, or * for all.
+                            description: Columns whose values outside the range count as its nearer end.
+                          dropped:
+                            maxItems: 16
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 100
+                              description: A column, or * for all.
+                            description: Columns whose values outside the range or list count as missing.
+                        required:
+                          - clamped
+                          - dropped
                       period:
                         description: The days that it says its records cover.
                         type: object
