@@ -85,10 +85,10 @@ const compare = (exports: readonly Export[], out: (line: string) => void): void 
 export const tableHashing = defineCommand({
   usage: `kubectl symphony table hashing > test.csv
 kubectl symphony table hashing FILE [FILE...]`,
-  about: `Without a file, prints made-up addresses and phone numbers. Each owner passes them through the export that hashes
-its customers, and sends the outcome to the other. With those files, it says by which rules each hashes, and what to write
-in the table file and the mappings. An owner who imports plain values gives the test as it is. It needs no cluster. The
-exit code is 1 if a join would miss people.`,
+  about: `Without a file, prints made-up addresses and phone numbers. Each owner passes them through the export that
+hashes its customers, and sends the outcome to the other. With those files, it says by which rules each hashes, and what
+to write in the table file and the mappings. An owner who imports plain values gives the test as it is. It needs no
+cluster. The exit code is 1 if a join would miss people.`,
   options: {},
   footer: '  kubectl symphony table hashing ours.csv theirs.csv',
   arguments: 8,

@@ -185,7 +185,7 @@ const findHeader = (
   wanted: readonly string[],
   { delimiter, columns }: NonNullable<Mapping['csv']>,
 ): ScoredHeader | undefined => {
-  const delimiters = delimiter === undefined ? [...DELIMITERS, ...(unusualDelimiter(text) ?? [])] : [delimiter];
+  const delimiters = delimiter === undefined ? DELIMITERS.concat(unusualDelimiter(text) ?? []) : [delimiter];
   const candidates = headerCandidates(text, delimiters);
   const widest = Math.max(...candidates.map(({ cells }) => cells.length));
   const known = new Set(wanted.map(foldColumnName));

@@ -146,7 +146,6 @@ export const importVault = async (
 ): Promise<ImportedVault> => {
   checkOneFilePerTable(files);
   const tables = await importTables(files, context);
-  const paths = pathsOf(tables);
   const standalone = tables.find(({ isStandalone }) => isStandalone);
   const { snapshot, people, notes } = standalone
     ? await openStandalone(standalone.records, context)
