@@ -48,6 +48,8 @@ test('it holds for new and running Tasks and on her page, and a renewal outlasts
     false,
     { usage: 'marketing', state: 'revoked', time: '2026-03-10T00:00:00.000Z' },
   ]);
+  await vault.reopen('restore');
+  expect([await vault.after(1), await chargedBy(volume, 'restored')]).toEqual(['Serving', remaining]);
 });
 
 test('a file with ends that is gone at the upgrade stays due, until it is back', async () => {

@@ -8,9 +8,10 @@ const ROWS_PER_READ = 100 * ROWS_PER_ENTRY;
 /** Yields the `cells` of a temporary table's rows, as one text for each entry. The first cell is the account's ID. */
 export const listedRows = async function* (sql: Sql, table: string, cells: string): AsyncGenerator<string, void> {
   for (let from = 0; ; from += ROWS_PER_READ) {
+    const page = `(SELECT concat_ws(' ', ${cells}) AS listed FROM ${table} LIMIT ${ROWS_PER_READ} OFFSET ${from})`;
     const texts = await sql.texts(
-      `SELECT string_agg(concat_ws(' ', ${cells}), ',' ORDER BY rowid) FROM ${table}
-         WHERE rowid >= ${from} AND rowid < ${from + ROWS_PER_READ} GROUP BY rowid // ${ROWS_PER_ENTRY} ORDER BY min(rowid)`,
+      `SELECT string_agg(listed, ',' ORDER BY place) FROM (SELECT listed, row_number() OVER () - 1 AS place FROM ${page})
+         GROUP BY place // ${ROWS_PER_ENTRY} ORDER BY min(place)`,
     );
     yield* texts;
     if (texts.length * ROWS_PER_ENTRY < ROWS_PER_READ) return;
