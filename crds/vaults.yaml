@@ -2400,11 +2400,12 @@ spec:
                         type: string
                         maxLength: 1024
                       warning:
-                        description: How revocations may be lost, and the remedy; absent if they may not.
+                        description: Why revocations may be lost or a legal basis misses people, and the remedy.
                         type: string
                         maxLength: 1024
                       leftOut:
-                        description: What the Vault leaves out by people's wishes; never a count. `vault sources` has the counts.
+                        description: What the Vault leaves out by people's wishes or for lack of a basis; never a count. `vault sources` has the
+                          counts.
                         type: object
                         properties:
                           erasedRows:
@@ -2417,6 +2418,14 @@ spec:
                               - millions
                           objectors:
                             description: People whom its legal basis does not cover, because they object to another usage.
+                            type: string
+                            enum:
+                              - none
+                              - some
+                              - thousands
+                              - millions
+                          uncovered:
+                            description: People whom its legal basis does not cover, because they also have records without one.
                             type: string
                             enum:
                               - none

@@ -43,6 +43,7 @@ import type { Catalogues } from './masters/catalogues.ts';
 import type { Refusal } from './refusal.ts';
 import { replaceOvertaken, waiveRefused } from './import/refused/debts.ts';
 import { recordsMarkOf, SourceBases } from './import/source-bases.ts';
+import { dropAllLeavers, listAllUncovered } from './import/source-people.ts';
 import { STILL_ERASED } from './store/subjects/erasures.ts';
 import { dueDeliveries } from './store/imports/refused-deliveries.ts';
 
@@ -181,6 +182,7 @@ export class SourceLoader {
   /** The manifest and the records for which the sources' people were last checked. */
   #checked: object | undefined;
   #countedAt = -Infinity;
+  #hasListedUncovered = false;
   /** Undefined until the manifest's sources have been looked at once. */
   #states: readonly SourceState[] | undefined;
   /** The sources that have left the manifest while a refused delivery was due. */
@@ -200,6 +202,9 @@ export class SourceLoader {
   /** Refuses new Tasks while consents are overdue. It waits for no read. */
   async refusal(): Promise<Refusal | undefined> {
     await this.endBases();
+    // The store may be from before the manifest's bases, or from a release that listed nobody.
+    if (!this.#hasListedUncovered) await listAllUncovered(this.#options.store);
+    this.#hasListedUncovered = true;
     const states = this.#states ?? (await this.#statesLock.run(async () => this.#states ?? this.#refreshStates()));
     return overdueMessage([...states, ...this.#removed], this.#options.now()) === undefined
       ? undefined
@@ -316,10 +321,14 @@ export class SourceLoader {
     const checked = { records, bases: await this.#bases.follow(), digests: states.map(({ digest }) => digest) };
     const { lastImport } = records;
     const hasChanged = !isDeepStrictEqual(checked, this.#checked);
+    if (hasChanged) {
+      await listAllUncovered(store);
+      await dropAllLeavers(store);
+      this.#countedAt = -Infinity;
+    }
     for (const state of stating) {
       const missesPeople = state.cover === 'elsewhere' || state.cover === 'partly';
       if (!hasChanged && state.cover && !(hasRead && missesPeople)) continue;
-      await this.#bases.dropLeavers(state.source, all);
       state.cover = await this.#bases.coverOf(state.source, all, lastImport);
     }
     this.#checked = checked;
@@ -354,7 +363,7 @@ export class SourceLoader {
       for (const state of states) {
         const { source } = state;
         const erasedRows = await erasedRowsOf(sql, source.domain ?? '', namesOf(source));
-        const objectors = source.grant ? await this.#bases.objectorsOf(sql, source, all) : 0;
+        const { objectors = 0, uncovered = 0 } = source.grant ? await this.#bases.missedBy(sql, source, all) : {};
         state.leftOut = {};
         if (erasedRows > 0) {
           state.leftOut.erasedRows = magnitudeOf(BigInt(erasedRows));
@@ -363,6 +372,12 @@ export class SourceLoader {
         if (objectors > 0) {
           state.leftOut.objectors = magnitudeOf(BigInt(objectors));
           request?.say(`${state.name}: note: its basis misses ${objectors} subjects who object to another usage`);
+        }
+        if (uncovered > 0) {
+          state.leftOut.uncovered = magnitudeOf(BigInt(uncovered));
+          request?.say(
+            `${state.name}: note: its basis misses ${uncovered} subjects who also have records without a basis`,
+          );
         }
       }
     });

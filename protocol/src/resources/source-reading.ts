@@ -132,7 +132,7 @@ export const SourceStatus = z.object({
     .string()
     .max(1024)
     .optional()
-    .describe('How revocations may be lost, and the remedy; absent if they may not.'),
+    .describe('Why revocations may be lost or a legal basis misses people, and the remedy.'),
   leftOut: z
     .object({
       erasedRows: Magnitude.optional().describe(
@@ -141,9 +141,14 @@ export const SourceStatus = z.object({
       objectors: Magnitude.optional().describe(
         'People whom its legal basis does not cover, because they object to another usage.',
       ),
+      uncovered: Magnitude.optional().describe(
+        'People whom its legal basis does not cover, because they also have records without one.',
+      ),
     })
     .optional()
-    .describe("What the Vault leaves out by people's wishes; never a count. `vault sources` has the counts."),
+    .describe(
+      "What the Vault leaves out by people's wishes or for lack of a basis; never a count. `vault sources` has the counts.",
+    ),
   lastReadTime: time('When the last read began that succeeded').optional(),
   nextReadTime: time('When the next read is due').optional(),
   overdueTime: time('For consents whose read fails or is slow: from when the Vault takes no new Task').optional(),

@@ -69,7 +69,6 @@ const plantAsOwner = async ({ store, folder, put }: PayingVault): Promise<void> 
     grant: ['analytics'],
     basis: 'contract',
   };
-  // The owner's grant passes over a person who objects, so it comes before her revocation.
   await put(sales.path, ['who,id,shop', `${NAME},${UNREAD.recordKey},${ERASED.replacedRecord}`]);
   await aLoader(store, folder, () => [sales]).readAll(() => undefined);
   const file = { path: join(folder, sales.path), format: 'csv' } as const;

@@ -154,6 +154,8 @@ const COVERS_NOBODY =
   "its basis covers nobody, because the table's records came by a command or another source; run vault import --grant with the same files";
 const MISSES_FILES =
   'its basis misses the people of files that came under another name of a source; run vault import --grant with those files';
+const MISSES_PEOPLE =
+  'its basis misses the people who also have records without one, because a Task reads all records of a person. Give each source of records the same grant, and run vault import --grant with the files that came by a command. Or remove those records by vault import --undo';
 
 const FILE_GONE = 'its file is gone, so no new revocation arrives from it; put the file back, or remove the source';
 
@@ -183,6 +185,7 @@ export const statusOf = (state: SourceState, now: number): SourceStatus => {
   else if (cover === 'partly' && !state.failure) status.differs = MISSES_FILES;
   if (state.isGone) status.warning = FILE_GONE;
   else if (state.warning !== undefined) status.warning = state.warning;
+  else if (leftOut?.uncovered) status.warning = MISSES_PEOPLE;
   if (leftOut && Object.keys(leftOut).length > 0) status.leftOut = leftOut;
   if (message !== undefined) status.message = message.slice(0, MAX_MESSAGE_LENGTH);
   if (history.lastRead) status.lastReadTime = timeText(history.lastRead.time);

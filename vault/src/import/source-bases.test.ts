@@ -7,7 +7,9 @@ import { consentHistory } from '../store/subjects/consent-history.ts';
 import { readSubjectConsents } from '../store/subjects/subject-view.ts';
 import { aLoadingVault, CHANGES_HEADER, purchasesOf, WHOLE_FILE } from '../testing/a-loading-vault.ts';
 import { undoImport } from './delivery/undo.ts';
+import { grantForFile, importRecords } from './import.ts';
 import { waiveImports } from './missing.ts';
+import { recordsMarkOf } from './source-bases.ts';
 import { bought, DOMAIN, fill } from '../testing/a-store.ts';
 
 const SALES = { format: 'csv', path: 'sales/', domain: DOMAIN, schedule: { cron: '0 * * * *' } };
@@ -118,6 +120,88 @@ test('a source that is named and then moved keeps the people of its earlier file
   expect([await vault.after(1), await volume.consenting()]).toEqual(['Serving', ['ann', 'bob', 'cem']]);
   vault.manifest.sources = moved;
   expect([await vault.after(0), await volume.consenting()]).toEqual(['Serving', ['bob']]);
+});
+
+const CLINIC = { ...SALES, path: 'clinic/' };
+const VOTE = { ...BASIS, basis: 'ethics vote' };
+
+test("a basis opens no other source's records, from the moment that theirs ends", async () => {
+  const shop = { ...SALES, ...BASIS };
+  const vault = await aLoadingVault(shop, { ...CLINIC, ...VOTE });
+  const { volume } = vault;
+  await volume.put('sales/1.csv', purchasesOf(['ann', 'bob', 'cem']));
+  await volume.put('clinic/1.csv', purchasesOf(['ann', 'cem', 'dee']));
+  await volume.store.consent({ subject: 'cem', usage: 'marketing', state: 'granted', time: Date.now() });
+  expect([await vault.after(0), await volume.consenting()]).toEqual(['Serving', ['ann', 'bob', 'cem', 'dee']]);
+
+  vault.manifest.sources = [shop, CLINIC];
+  expect([await vault.loader.refusal(), await volume.consenting()]).toEqual([undefined, ['bob', 'cem']]);
+  await vault.reopen('restore');
+  expect([await vault.after(0), await volume.consenting()]).toEqual(['Serving', ['bob', 'cem']]);
+  expect(vault.loader.report?.sources[0]).toMatchObject({
+    leftOut: { uncovered: 'some' },
+    warning: expect.stringContaining('the same grant'),
+  });
+  expect(await toldToOperator(vault.loader)).toContain('misses 1 subjects who also have records without a basis');
+  expect((await readSubjectConsents(volume.store, 'ann')).history).toEqual([]);
+
+  // A removed source leaves its records behind.
+  vault.manifest.sources = [shop];
+  expect([await vault.after(0), await volume.consenting()]).toEqual(['Serving', ['bob', 'cem']]);
+  vault.manifest.sources = [shop, { ...CLINIC, ...VOTE }];
+  expect([await vault.after(0), await volume.consenting()]).toEqual(['Serving', ['ann', 'bob', 'cem', 'dee']]);
+  expect(vault.loader.report?.sources[0]).not.toHaveProperty('warning');
+});
+
+test('records without a basis stop a person as they are stored, until they get a grant or are undone', async () => {
+  const vault = await aLoadingVault(SALES);
+  const { volume } = vault;
+  const imported = async (name: string) => {
+    const file = await volume.put(`${name}.csv`, purchasesOf([name]));
+    await importRecords(volume.store, DOMAIN, file, () => undefined);
+    return file;
+  };
+  const early = await imported('ann');
+  await volume.put('sales/1.csv', purchasesOf(['ann', 'bob', 'cem']));
+  vault.manifest.sources = [{ ...SALES, ...BASIS }];
+  expect([await vault.after(0), await volume.consenting()]).toEqual(['Serving', ['bob', 'cem']]);
+  await imported('bob');
+  expect(await volume.consenting()).toEqual(['cem']);
+
+  await grantForFile(volume.store, DOMAIN, early, { usages: ['marketing'], basis: 'vote', time: Date.now() });
+  await undoImport(volume.store, (await volume.store.database.read(recordsMarkOf)).lastImport, () => undefined);
+  expect([await vault.after(0), await volume.consenting()]).toEqual(['Serving', ['ann', 'bob', 'cem']]);
+  expect(vault.loader.report?.sources[0]).not.toHaveProperty('warning');
+});
+
+test('after an upgrade, the first Task misses the people whom no source had listed', async () => {
+  const vault = await aLoadingVault({ ...SALES, ...BASIS }, CLINIC);
+  const { volume } = vault;
+  await volume.put('sales/1.csv', purchasesOf(['ann', 'bob']));
+  await volume.put('clinic/1.csv', purchasesOf(['ann']));
+  await vault.after(0);
+  await volume.store.database.write((sql) => sql.run("DELETE FROM covered WHERE source LIKE '%clinic/'"));
+  await vault.reopen('restart');
+  expect([await vault.loader.refusal(), await volume.consenting()]).toEqual([undefined, ['bob']]);
+});
+
+test("--grant and a source's basis both rest while a person objects to another usage", async () => {
+  const vault = await aLoadingVault({ ...SALES, ...BASIS });
+  const { volume } = vault;
+  const decide = async (state: 'granted' | 'revoked', ...people: string[]) => {
+    vault.pass(1);
+    for (const subject of people) await volume.store.consent({ subject, usage: 'analytics', state, time: Date.now() });
+    return volume.consenting();
+  };
+  await volume.put('sales/1.csv', purchasesOf(['ann', 'bob']));
+  const file = await volume.put('once.csv', purchasesOf(['cem', 'dee']));
+  await importRecords(volume.store, DOMAIN, file, () => undefined);
+  await decide('revoked', 'ann', 'cem');
+  await vault.after(0);
+  await grantForFile(volume.store, DOMAIN, file, { usages: ['marketing'], basis: 'vote', time: Date.now() });
+  expect(await volume.consenting()).toEqual(['bob', 'dee']);
+  expect(await decide('revoked', 'bob', 'dee')).toEqual([]);
+  expect(await decide('granted', 'ann', 'bob', 'cem', 'dee')).toEqual(['ann', 'bob', 'cem', 'dee']);
 });
 
 test('a waived import uncovers its people', async () => {

@@ -10,22 +10,14 @@ import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { Source } from '@scs/protocol/resources';
 import type { Sql } from '../store/database/database.ts';
 import { Mutex } from '../store/database/mutex.ts';
-import { IMPORT_ID_COLUMN, recordsTable } from '../store/database/schema.ts';
-import { missingImports } from '../store/imports/lost-imports.ts';
-import { appendEntries } from '../store/journaling/table.ts';
-import { coveredEntries, storedBases, uncover, type StatedBasis } from '../store/subjects/bases.ts';
-import { countObjectors, standingSql } from '../store/subjects/consents.ts';
+import { IMPORT_ID_COLUMN } from '../store/database/schema.ts';
+import { storedBases, type StatedBasis } from '../store/subjects/bases.ts';
+import { countObjectors, countUncovered, standingSql } from '../store/subjects/consents.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { folderOf } from './readers/file-store.ts';
 import { hasSameBasis, namesOf } from './rival-sources.ts';
 import type { SourceState } from './schedule.ts';
-
-/** The imports that a table has under one name of a source. */
-interface Origin {
-  readonly domain: string;
-  readonly name: string;
-}
-const keyOf = ({ domain, name }: Origin): string => `${domain} ${name}`;
+import { addPeople, coveredSql, importsSql, keyOf, ownPeopleSql, peopleSql, type Origin } from './source-people.ts';
 
 /**
  * Returns the path that the source had when it got its name, unless another source of the table is known by it.
@@ -63,22 +55,8 @@ const basesOf = (
 const isSameUse = (a: Omit<StatedBasis, 'since'>, b: Omit<StatedBasis, 'since'>): boolean =>
   a.source === b.source && a.usage === b.usage;
 
-const importsSql = ({ domain, name }: Origin): string =>
-  `import_reports WHERE domain = ${quoteLiteral(domain)} AND source = ${quoteLiteral(name)}`;
-const peopleSql = (domain: string, condition: string): string =>
-  `(FROM (SELECT DISTINCT subject AS id FROM ${recordsTable(domain)} WHERE subject > 0 AND ${condition}) ANTI JOIN erasures USING (id))`;
-/** Selects the people who have a record from one of the origin's imports, up to `lastImport`. */
-const ownPeopleSql = (origin: Origin, lastImport: bigint): string =>
-  peopleSql(
-    origin.domain,
-    `${quoteIdentifier(IMPORT_ID_COLUMN)} IN (SELECT id FROM ${importsSql(origin)} AND id <= ${lastImport})`,
-  );
-const coveredSql = (origins: readonly Origin[]): string =>
-  `(SELECT id FROM covered WHERE source IN (${['NULL', ...origins.map(keyOf).map(quoteLiteral)].join()}))`;
 const newcomersSql = (origin: Origin, lastImport: bigint): string =>
-  `(FROM ${ownPeopleSql(origin, lastImport)} ANTI JOIN ${coveredSql([origin])} USING (id))`;
-const leaversSql = (origin: Origin, lastImport: bigint): string =>
-  `(FROM ${coveredSql([origin])} ANTI JOIN ${ownPeopleSql(origin, lastImport)} USING (id))`;
+  `(FROM ${ownPeopleSql(origin, lastImport)} ANTI JOIN ${coveredSql([keyOf(origin)])} USING (id))`;
 
 /** Whether a record for which `condition` holds is of a person with neither a decision nor a basis for a usage of the source. */
 const hasUndecided = async (sql: Sql, { domain, grant }: Source, condition: string): Promise<boolean> => {
@@ -141,25 +119,6 @@ export class SourceBases {
     return originsOf(source, all, this.#known).filter(({ domain }) => this.#store.storedColumns.has(domain));
   }
 
-  /** Uncovers the people who have lost their last record from the source. A restore's gaps don't count as such a loss. */
-  async dropLeavers(source: Source, all: readonly Source[]): Promise<void> {
-    const store = this.#store;
-    for (const origin of this.#origins(source, all)) {
-      const leavers = async (sql: Sql): Promise<string> => leaversSql(origin, (await recordsMarkOf(sql)).lastImport);
-      const hasAny = await store.database.read(
-        async (sql) => (await missingImports(sql, store.domains)).length === 0 && sql.hasRows(await leavers(sql)),
-      );
-      if (!hasAny) continue;
-      await store.write('import consents', async (sql) => {
-        const key = keyOf(origin);
-        await sql.run(`CREATE OR REPLACE TEMP TABLE leavers AS FROM ${await leavers(sql)}`);
-        await uncover(sql, key, 'id IN (SELECT id FROM leavers)');
-        await appendEntries(sql, 'covered', coveredEntries(sql, 'leavers', { source: key }));
-        await sql.dropTables('leavers');
-      });
-    }
-  }
-
   /**
    * Says whether the source's basis has yet to reach somebody. It covers nobody, and its people are
    * `elsewhere`, if its files had all come before by a command or another source.
@@ -201,20 +160,17 @@ export class SourceBases {
     const store = this.#store;
     const time = BigInt(now);
     await store.write('import consents', async (sql) => {
-      for (const origin of this.#origins(source, all)) {
-        const key = keyOf(origin);
-        await sql.run(`CREATE OR REPLACE TEMP TABLE newcomers AS FROM ${newcomersSql(origin, lastImport)}`);
-        await sql.run(`INSERT INTO covered SELECT id, $key, ${time} FROM newcomers ORDER BY id`, { key });
-        await appendEntries(sql, 'covered', coveredEntries(sql, 'newcomers', { source: key, time }));
-        await sql.dropTables('newcomers');
-      }
+      for (const origin of this.#origins(source, all))
+        await addPeople(sql, keyOf(origin), newcomersSql(origin, lastImport), time);
     });
     const ready = basesOf(source, all, this.#known);
     await this.#state((basis) => (ready.some((one) => isSameUse(one, basis)) ? time : null));
   }
 
-  /** Counts the source's people whom its basis misses, because they object to another usage. */
-  objectorsOf(sql: Sql, source: Source, all: readonly Source[]): Promise<number> {
-    return countObjectors(sql, coveredSql(originsOf(source, all, this.#known)), source.grant!);
+  /** Counts the source's people whom its basis misses: for an objection to another usage, or for records without a basis. */
+  async missedBy(sql: Sql, source: Source, all: readonly Source[]): Promise<Record<'objectors' | 'uncovered', number>> {
+    const people = coveredSql(originsOf(source, all, this.#known).map(keyOf));
+    const objectors = await countObjectors(sql, people, source.grant!);
+    return { objectors, uncovered: await countUncovered(sql, people, source.grant!) };
   }
 }

@@ -170,7 +170,7 @@ test('C4, B8: a stated ground undoes no revocation and no erasure, and outlives 
   await revoke('before');
   await store.erase('erased');
   const ground = { usages: ['analytics'], basis: 'ethics vote 12', time: Date.parse('2026-01-02') } as const;
-  expect((await grantForFile(store, VISIT, await csv(text), ground)).rows).toBe(2n);
+  expect((await grantForFile(store, VISIT, await csv(text), ground)).rows).toBe(3n);
   await revoke('after');
 
   const granted = async () => {

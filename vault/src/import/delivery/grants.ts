@@ -28,7 +28,7 @@ const undecidedSql = (people: string, usages: Ground['usages']): string =>
   `${askedSql(people, usages)} ANTI JOIN ${wishesSql('true')} USING (id, usage)`;
 const MAY_OBJECT = `id IN ${mayHaveNoSql('true')}`;
 
-/** Grants the usages to those in the temporary table `people` who never decided on them, and object to no other. */
+/** Grants the usages to those in the temporary table `people` who never decided on them. */
 const grantToUndecided = async (sql: Sql, ground: Ground, accounts: AccountRange): Promise<Loaded> => {
   const { basis, usages } = ground;
   const time = BigInt(ground.time);
@@ -38,7 +38,6 @@ const grantToUndecided = async (sql: Sql, ground: Ground, accounts: AccountRange
   );
   const objecting = `entries WHERE id IN (SELECT id FROM ${objectionsSql(MAY_OBJECT)})`;
   const objectors = await sql.countRows(`(SELECT DISTINCT id FROM ${objecting})`);
-  if (objectors > 0n) await sql.deleteRows(objecting);
   await addConsents(sql, 'entries');
   await sql.run('INSERT INTO grounds SELECT id, usage, $basis, $time::BIGINT FROM entries', { basis, time });
   const rows = await sql.countRows('entries');
@@ -59,7 +58,7 @@ const grantToUndecided = async (sql: Sql, ground: Ground, accounts: AccountRange
       importNote('ground-recorded')`${ground.usages.join(' and ')}: ${rows} grants on the ground "${basis}"`,
       ...(revoked > 0n ? [importNote('grants-withheld')`${revoked} subjects have revoked, and stay so`] : []),
       ...(objectors > 0n
-        ? [importNote('grants-withheld')`${objectors} subjects object to another usage, and get no grant`]
+        ? [importNote('grants-withheld')`${objectors} subjects object to another usage, and don't count while they do`]
         : []),
     ],
     journaled: journaled(),

@@ -24,6 +24,7 @@ import {
   type FileTable,
   type StagedFile,
 } from '@scs/ingest/staging';
+import { listUncovered } from '../source-people.ts';
 import type { Sql } from '../../store/database/database.ts';
 import { missingImports, type JournaledDelivery, type LostImport } from '../../store/imports/lost-imports.ts';
 import { forgetTakeBack } from '../../store/imports/take-back.ts';
@@ -300,6 +301,7 @@ const importInTransaction = async (sql: Sql, table: FileTable, attempt: Attempt)
   const delivery = deliveryOf(request, loaded, returning);
   const notes = await journalImport(step, request, loaded, delivery);
   const accepted = await reportImport(step, request, { ...loaded, notes }, delivery);
+  if (request.kind === 'records') await listUncovered(sql, { domain, name: delivery.source });
   if (returning) await assertReturnsInOrder(sql, returning, delivery.corrects);
   return accepted;
 };

@@ -9,6 +9,7 @@ import { consentKinds } from '@scs/protocol/resources';
 import { packSubjectIds, unpackSubjectIds } from '../../journal/subject-ids.ts';
 import type { Sql } from '../database/database.ts';
 import { GROUND_TIME, objectionsSql } from './consents.ts';
+import { uncoveredSql } from './uncovered.ts';
 
 const StatedBasis = z.object({
   /** The table and the name under which a source's imports are stored, with a space between them. */
@@ -86,10 +87,12 @@ export const coveredEntries = async function* (
 
 /**
  * Selects (id, usage, basis, stated) for a history: when a source's basis began to cover a person. It
- * never began for somebody who had decided on that usage by then, or objected to another.
+ * never began for somebody who had decided on that usage by then, or objected to another. It is left
+ * out while she has records without a basis.
  */
 export const coverBegunSql = (which: string): string =>
   `(FROM (SELECT id, usage, min(greatest(c.time, since)) AS stated, arg_min(basis, greatest(c.time, since)) AS basis
        FROM (FROM covered WHERE ${which}) c JOIN bases USING (source) WHERE since IS NOT NULL GROUP BY id, usage) b
+     ANTI JOIN ${uncoveredSql(which)} USING (id, usage)
      ANTI JOIN (FROM consents WHERE ${which}) d ON d.id = b.id AND d.usage = b.usage AND d.time <= stated
      ANTI JOIN ${objectionsSql(which)} o ON o.id = b.id AND o.time <= stated)`;

@@ -13,8 +13,8 @@ const IN_RANGE = `id >= $from::BIGINT AND id < $from::BIGINT + ${ACCOUNTS_PER_RE
 /**
  * Counts the grants and revocations that changed somebody's state, by usage and month:
  * 1. `dated` gives each consent its time, `since`. A grant on a ground, which the enterprise stated
- *    in place of the person's decision, counts from when it was `stated`. So does a source's basis,
- *    except for a person who objects to another usage.
+ *    in place of the person's decision, counts from when it was `stated`. So does a source's basis.
+ *    Neither counts for a person who objects to another usage.
  * 2. `states` has one state per person, usage and moment. All times before `$first` are one moment.
  * 3. `changes` adds the state `before`.
  *
@@ -22,13 +22,13 @@ const IN_RANGE = `id >= $from::BIGINT AND id < $from::BIGINT + ${ACCOUNTS_PER_RE
  */
 const CHANGES_SQL = `
   WITH entries AS (
-    SELECT c.*, stated, stated IN (SELECT stated FROM copied_bases) AS is_of_source
+    SELECT c.*, stated
       FROM (SELECT id, usage, granted, time FROM ${wishesSql(IN_RANGE)}) c
       LEFT JOIN (FROM grounds WHERE ${IN_RANGE}) g ON g.id = c.id AND g.usage = c.usage AND time = ${GROUND_TIME} AND granted
-    UNION ALL SELECT id, usage, true, ${GROUND_TIME}, stated, true FROM ${coverBegunSql(IN_RANGE)}),
+    UNION ALL SELECT id, usage, true, ${GROUND_TIME}, stated FROM ${coverBegunSql(IN_RANGE)}),
   dated AS (
     SELECT c.*, coalesce(stated, c.time) AS since FROM entries c
-      ANTI JOIN ${objectionsSql(IN_RANGE)} o ON o.id = c.id AND objected <> c.usage AND is_of_source
+      ANTI JOIN ${objectionsSql(IN_RANGE)} o ON o.id = c.id AND objected <> c.usage AND stated IS NOT NULL
       -- A decision wins over a ground, even over one that was stated later.
       QUALIFY stated IS NULL OR since = min(since) OVER (PARTITION BY c.id, c.usage)),
   states AS (

@@ -20,7 +20,7 @@ export interface ConsentRoll {
   /** The last journal entry that the set reflects. */
   readonly sequence: bigint;
   readonly subjects: SubjectSet;
-  /** A source's legal basis is stated for the usage, so a decision on another usage may change the set. */
+  /** A legal basis is stated for the usage, so a decision on another usage may change the set. */
   readonly hasBasis?: boolean;
   /** Some accounts are twins, so one's decision may change another's standing. */
   readonly hasTwins?: boolean;
@@ -178,7 +178,7 @@ export const readRoll = async (
   const { sequence } = await journalHead(sql);
   const clock = Math.max(now, known?.ends?.clock ?? 0);
   const [row = {}] = await sql.rows(
-    `SELECT EXISTS (FROM (SELECT usage FROM bases UNION ALL SELECT usage FROM grounds SEMI JOIN copied_bases USING (stated)) WHERE usage = $usage) AS has_basis,
+    `SELECT EXISTS (FROM (SELECT usage FROM bases UNION ALL SELECT usage FROM grounds) WHERE usage = $usage) AS has_basis,
          EXISTS (FROM twins) AS has_twins, count(*) > 0 AS has_ends, min(ends) FILTER (ends > ${clock}) AS next FROM consent_ends`,
     { usage },
   );

@@ -13,6 +13,7 @@ import type { Sql } from '../database/database.ts';
 import { accountReferences, NO_ACCOUNTS, type AccountRange, type NewAccounts } from './accounts.ts';
 import { noteReturns, STILL_ERASED } from './erasures.ts';
 import { standingOf, type ConsentFacts, type Standing } from './standing.ts';
+import { uncoveredSql } from './uncovered.ts';
 import { everErasedSql, mayHaveNoSql, MOMENT, wishesSql } from './wishes.ts';
 
 /** An aggregate that gives `granted` of the latest entry. */
@@ -26,6 +27,8 @@ export const GROUND_TIME = 0;
 /** A code's two lowest bits give the latest of a person's consents. The others are flags. */
 const LATEST = { mask: 3, none: 0, granted: 1, revoked: 2, recorded: 3 } as const;
 const BIT = { ownRevocation: 4, erased: 8, basis: 16, objection: 32 } as const;
+/** These flags are in no code. Together they cancel `basis`: one of her sources states a basis, and another does not. */
+const SOURCE = { covered: 64, uncovered: 128 } as const;
 const ALL_CODES = Array.from({ length: 2 * BIT.objection }, (_, code) => code);
 const factsOf = (code: number): ConsentFacts => ({
   decision: (['revoked', 'granted'] as const).find((state) => (code & LATEST.mask) === LATEST[state]),
@@ -51,17 +54,19 @@ const codesSql = (usages: readonly string[], which: string, by: 'id' | 'id, usag
   const eachUsage = `(VALUES (${usages.join('), (')})) asked(usage)`;
   const stated = `(FROM bases WHERE ${asked} AND since IS NOT NULL)`;
   // Objections matter only to a basis. Most people have revoked nothing, and need no grouping.
-  const mayObject = `(FROM wishes WHERE time > ${GROUND_TIME} AND (EXISTS ${stated} OR EXISTS (FROM copied_bases))
+  const mayObject = `(FROM wishes WHERE time > ${GROUND_TIME} AND (EXISTS ${stated} OR EXISTS (FROM grounds WHERE ${asked}))
     AND id IN (SELECT id FROM wishes WHERE NOT granted))`;
   // Release 9 stored a source's basis as grounds too. Those count as that basis, and not as a command's grant.
   const copies = `grounds WHERE ${asked} AND ${which} AND stated IN (SELECT stated FROM copied_bases)`;
   const latest = `CASE WHEN max(moment) > 0 THEN if(max(moment) % 2 = 0, ${LATEST.granted}, ${LATEST.revoked})
     WHEN sum(grounds) > 0 THEN ${LATEST.recorded} ELSE ${LATEST.none} END`;
-  return `(WITH wishes AS MATERIALIZED ${wishesSql(which)} SELECT ${by}, bit_or(bits) | ${latest} AS code FROM (
+  const flags = `(bit_or(bits) & ${ALL_CODES.length - 1} & if(bit_or(bits) < ${SOURCE.covered | SOURCE.uncovered}, -1, ${~BIT.basis}))`;
+  return `(WITH wishes AS MATERIALIZED ${wishesSql(which)} SELECT ${by}, ${flags} | ${latest} AS code FROM (
       SELECT id, usage, if(is_erasure, 0, moment) AS moment, if(is_firm, ${BIT.ownRevocation}, 0) AS bits, (wishes.moment = 0)::INTEGER AS grounds
         FROM wishes WHERE ${asked}
       UNION ALL SELECT id, usage, 0, ${BIT.basis}, -1 FROM ${copies}
-      UNION ALL SELECT id, usage, 0, ${BIT.basis}, 0 FROM covered JOIN ${stated} USING (source) WHERE ${which}
+      UNION ALL SELECT id, usage, 0, ${BIT.basis | SOURCE.covered}, 0 FROM covered JOIN ${stated} USING (source) WHERE ${which}
+      UNION ALL SELECT id, usage, 0, ${SOURCE.uncovered}, 0 FROM ${uncoveredSql(which)} WHERE ${asked}
       UNION ALL SELECT id, usage, 0, ${BIT.ownRevocation}, 0 FROM own_revocations WHERE ${asked} AND ${which}
       UNION ALL SELECT id, usage, 0, ${BIT.erased}, 0 FROM ${everErasedSql(which)}, ${eachUsage}
       UNION ALL SELECT id, usage, 0, ${BIT.objection}, 0 FROM ${objectionsAmongSql(mayObject)}, ${eachUsage} WHERE objected <> usage
@@ -86,12 +91,13 @@ export const CONSENTING = consentingSql('true');
 /**
  * Gives the same accounts as `consentingSql`, as the `permitted` ones without the `excepted` ones. Grouping a
  * million people by ID is slow. A grant or a basis counts unless something speaks against it
- * (`standing.test.ts`), so only the people who may have said no are judged.
+ * (`standing.test.ts`), so only those are judged who may have said no, or have records without a basis.
  */
 export const consentingInPartsSql = (which: string): Record<'permitted' | 'excepted', string> => {
   const permitted = `(SELECT id FROM consents WHERE usage = $usage AND granted AND ${which}
     UNION ALL SELECT id FROM covered WHERE ${which} AND source IN (SELECT source FROM bases WHERE usage = $usage AND since IS NOT NULL))`;
-  const excepted = `(WITH doubtful AS MATERIALIZED (FROM ${permitted} SEMI JOIN ${mayHaveNoSql(which)} USING (id))
+  const inDoubt = `(FROM ${mayHaveNoSql(which)} UNION ALL SELECT id FROM ${uncoveredSql(which)})`;
+  const excepted = `(WITH doubtful AS MATERIALIZED (FROM ${permitted} SEMI JOIN ${inDoubt} USING (id))
     FROM ${standingSql(({ counts }) => !counts, 'id IN (SELECT id FROM doubtful)')})`;
   return { permitted, excepted };
 };
@@ -102,6 +108,16 @@ export const countObjectors = async (sql: Sql, people: string, usages: readonly 
   const which = `id IN (SELECT id FROM ${mayHaveNoSql('true')} SEMI JOIN ${people} USING (id))`;
   const all = codesSql(usages.map(quoteLiteral), which, 'id, usage');
   return Number(await sql.countRows(`(SELECT DISTINCT id FROM ${all} WHERE code IN (${codes.join()}))`));
+};
+
+/** Counts the people in the table expression `people` whom a basis misses, because they also have records without one. */
+export const countUncovered = async (sql: Sql, people: string, usages: readonly string[]): Promise<number> => {
+  const uncovered = `(FROM ${uncoveredSql('true')} SEMI JOIN ${people} USING (id))`;
+  if (!(await sql.hasRows(uncovered))) return 0;
+  const codes = ALL_CODES.filter((code) => standingOf(factsOf(code)).reason === 'undecided');
+  const all = codesSql(usages.map(quoteLiteral), `id IN (SELECT id FROM ${uncovered})`, 'id, usage');
+  const missed = `${all} SEMI JOIN ${uncovered} USING (id, usage) WHERE code IN (${codes.join()})`;
+  return Number(await sql.countRows(`(SELECT DISTINCT id FROM ${missed})`));
 };
 
 /** Returns a function that gives one person's facts for each usage. */

@@ -13,7 +13,7 @@ export interface ConsentFacts {
   readonly wasErased: boolean;
   /** The owner recorded a grant for her with `--grant`, and she has made no decision on the usage. */
   readonly hasRecordedGrant: boolean;
-  /** A source of her records states a legal basis for the usage. */
+  /** Each source of her records states a legal basis for the usage. */
   readonly hasBasis: boolean;
   /** Her latest decision on some other usage is a revocation. */
   readonly objectsElsewhere: boolean;
@@ -25,7 +25,7 @@ export interface Standing {
 }
 
 /**
- * The first line that applies decides. A source's legal basis comes last, so it covers only a person of whom
+ * The first line that applies decides. A legal basis comes last, so it covers only a person of whom
  * the Vault knows no wish to stay out.
  */
 export const standingOf = (facts: ConsentFacts): Standing => {
@@ -34,8 +34,7 @@ export const standingOf = (facts: ConsentFacts): Standing => {
   if (hasOwnRevocation) return { counts: false, reason: wasErased ? 'erased' : 'revoked' };
   if (decision === 'granted') return { counts: true, reason: 'granted' };
   if (wasErased) return { counts: false, reason: 'erased' };
-  if (hasRecordedGrant) return { counts: true, reason: 'basis' };
-  if (!hasBasis) return { counts: false, reason: 'undecided' };
+  if (!hasRecordedGrant && !hasBasis) return { counts: false, reason: 'undecided' };
   if (objectsElsewhere) return { counts: false, reason: 'objected' };
   return { counts: true, reason: 'basis' };
 };
