@@ -142,7 +142,7 @@ const truthsOf = async (
  */
 const SEEN_IN_ROWS = new Set<NoteCode>(['currencies-listed']);
 
-/** The truth has the same values as the answer, so only these notes tell of the bias. */
+/** These notes of a quote stay with the answer, as they do in a group. */
 export const isAboutOutsideValues = ({ code }: Note): boolean => code === 'values-clamped' || code === 'values-dropped';
 
 const comesFirst = ({ code }: Note): boolean => code === 'differs-from-database';

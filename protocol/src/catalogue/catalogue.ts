@@ -79,7 +79,7 @@ export const Domain = z.strictObject({
   joins: z.array(tableName).min(1).max(32).exactOptional(),
   description: z.string().max(500),
 });
-/** A `code` is compared as written. A `hash` is a code whose hashes and UUIDs have one form, however they are spelled. */
+/** A `code` is compared as written. A `hash` is a code whose hashes and UUIDs have one form in any spelling. */
 export const identifierKinds = ['email', 'phone', 'hash', 'code'] as const;
 /** The published rules by which an address or a number is spelled before it is hashed. */
 export const normalizations = ['uid2', 'google', 'meta'] as const;
