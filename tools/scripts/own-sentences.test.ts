@@ -34,6 +34,7 @@ const FOREIGN: Readonly<Record<string, readonly string[]>> = {
   'lake.ts': ['not found', 'not supported'],
   'link-fault.ts': ['unknown ca'],
   'pdf.ts': ['timed out'],
+  'placeholders.ts': ['not set'],
   'postgres-errors.ts': [
     'could not',
     'does not exist',

@@ -109,7 +109,8 @@ beforeAll(async () => {
     const { names, rows } = await reference.rows(`TABLE ${table}`);
     writeFileSync(join(folder, `${table}.csv`), [names, ...rows].map((row) => row.join()).join('\n'));
   }
-  const [snapshot] = closing.use(await fileRecords({ data: [folder], catalogue })).snapshots.values();
+  const mappings = [{ settings: { accept: ['person-placeholder'] } }];
+  const [snapshot] = closing.use(await fileRecords({ data: [folder], catalogue, mappings })).snapshots.values();
   const vaults = [
     { vault: 'north/main', domain: 'shop.customer', tables: ['shop.orders', 'shop.line', 'shop.refund'], snapshot },
     { vault: 'south/main', domain: 'shop.contact', snapshot },

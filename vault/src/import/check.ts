@@ -63,8 +63,8 @@ const dependsOnRecords = async (
   database.read(async (sql) => (await sql.hasRows('subjects')) || sql.hasRows(recordsTable(domain)));
 
 /**
- * Reports on the file, and then rehearses its import beside the writer. Throws the ImportError with which an import would
- * refuse the file.
+ * Reports on the file, and then rehearses its import beside the writer. Throws the ImportError with which an import
+ * would refuse the file.
  */
 export const checkRecords = async (
   store: VaultStore,

@@ -209,6 +209,8 @@ describe('files', () => {
       ...data(north),
       '--catalogue',
       table,
+      '--mapping',
+      'clampOutside: [age]',
       'SELECT count(*) FROM patient WHERE age = 50',
     );
     expect(rows).toMatchObject([{ count: { truth: 17 } }]);

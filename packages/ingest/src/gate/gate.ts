@@ -61,10 +61,10 @@ export const causeList = ({ causes }: ImportError): string[] =>
       .map((line, i) => printable(`${i === 0 ? '-' : ' '} ${line}`)),
   );
 
-/** A refusal in full, for the file's owner alone. A list of causes has no final full stop, since it ends in a setting. */
+/** A refusal in full, for the file's owner alone. `ending` closes a message that has no list of causes. */
 export const ownersMessage = (error: ImportError, ending = ''): string => {
   if (error.causes.length === 0) return error.message + ending;
   const opening =
     error.code === 'FileInDoubt' ? `${IN_DOUBT}:` : `${error.message}. The file is also refused for this:`;
-  return [opening, ...causeList(error)].join('\n');
+  return [opening, ...causeList(error), 'The file passes once each cause is resolved.'].join('\n');
 };

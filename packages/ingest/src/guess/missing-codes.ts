@@ -17,7 +17,7 @@ const MIN_STEPS = 3;
 const RARE_BELOW = 0.1;
 const FREQUENT_ABOVE = 2;
 
-interface CountedNumber {
+export interface CountedNumber {
   readonly number: number;
   readonly rows: number;
 }

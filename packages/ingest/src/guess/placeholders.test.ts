@@ -8,6 +8,7 @@ test.each([
   ['7:90 -1:60 8:30', ['-1']],
   ['1/0:50 2/0:40 2/10:20', ['1/0', '2/0']],
   ['Guest@shop.example:40 99999:30 guest7:15', ['Guest@shop.example', '99999']],
+  ['walk-in-store-7:30 8:15', ['walk-in-store-7']],
   ['4711:50 7:5', ['4711']],
   ['4711:49 7:1', []],
   ['4711:59 7:6', []],
@@ -17,7 +18,7 @@ test.each([
 });
 
 test("a Vault's log gets neither the name nor its rows", () => {
-  const [note] = placeholderNotes('card', [{ name: '9999', rows: 25 }]);
+  const [note] = placeholderNotes('card', [{ name: '9999', rows: 25 }], 100);
   expect(note?.text).toContain('"9999" in 25 rows');
   expect(note?.logged).not.toMatch(/\d/);
 });

@@ -12,7 +12,7 @@ export interface CountedName {
 
 /** Tills and shops write these for nobody. */
 const USUAL =
-  /^([0-]+(\.0)?|-\d{1,4}|9{4,}|(guest|gast|anon|anonymous|unknown|undefined|walk.?in|cash|no.?reply|no.?e?mail)(@.*)?|\(not set\))$/i;
+  /^([0-]+(\.0)?|-\d{1,4}|9{4,}|(guest|gast|anon|anonymous|unknown|undefined|walk.?in|cash|no.?reply|no.?e?mail)([-_ @].*)?|\(not set\))$/i;
 /** A real person may have the id 0, so even a name that matches `USUAL` needs this many rows. */
 export const MIN_PLACEHOLDER_ROWS = 20;
 /**
@@ -25,8 +25,8 @@ const TIMES_THE_NEXT = { usual: 2, other: 10 };
  * likely a wholesale customer.
  */
 const MIN_SHARE = 0.05;
-/** Such a name refuses a file from this many rows on. With fewer, it may be one busy person in a small file. */
-const MIN_CROWD_ROWS = 1000;
+/** Such a name refuses a file only with this many rows, and this share of all. */
+const CROWD = { rows: 1000, share: 0.2 };
 
 /** Tests only the last part of a combined key such as 2/0, which is customer 0 of shop 2. */
 const isUsual = ({ name }: CountedName): boolean => USUAL.test(name.split('/').at(-1)!);
@@ -55,6 +55,9 @@ export const placeholdersAmong = (heaviest: readonly CountedName[], total: numbe
   return [...usualPlaceholdersAmong(heaviest), ...(isOutsized ? [first] : [])];
 };
 
+const isCrowd = (one: CountedName, total: number): boolean =>
+  isUsual(one) || one.rows >= Math.max(CROWD.rows, CROWD.share * total);
+
 const quoted = (crowds: readonly CountedName[], logged: string) => ({
   text: crowds.map(({ name }) => JSON.stringify(name)).join(' or '),
   logged,
@@ -62,11 +65,12 @@ const quoted = (crowds: readonly CountedName[], logged: string) => ({
 const leavingOut = (column: string, crowds: readonly CountedName[]) =>
   sentence`if that stands for nobody, as for guests, leave them out by the mapping where${ownerOnly(`: ${toYamlFlow([{ column, isNot: crowds.map(({ name }) => name) }])}`)}`;
 
-const isCrowd = (one: CountedName): boolean => isUsual(one) || one.rows >= MIN_CROWD_ROWS;
-
-export const placeholderNotes = (column: string, placeholders: readonly CountedName[]): ImportNote[] => {
+/** Returns a note that refuses the file, or else one that only tells of a busy person. */
+export const placeholderNotes = (column: string, placeholders: readonly CountedName[], total: number): ImportNote[] => {
   if (placeholders.length === 0) return [];
-  const note = importNote(placeholders.some(isCrowd) ? 'person-placeholder' : 'heavy-person', { column });
+  const note = importNote(placeholders.some((one) => isCrowd(one, total)) ? 'person-placeholder' : 'heavy-person', {
+    column,
+  });
   return [
     note`column ${column} has ${quoted(placeholders, 'a placeholder')} in ${rowsOf(placeholders)} rows, which count as one person's; ${leavingOut(column, placeholders)}`,
   ];
@@ -80,7 +84,8 @@ export const crowdNotes = (
   capped: readonly CountedName[],
 ): ImportNote[] => {
   const isUncapped = ({ name }: CountedName): boolean => !capped.some((one) => one.name === name);
-  const notes = placeholderNotes(column, placeholdersAmong(heaviest, total).filter(isCrowd).filter(isUncapped));
+  const crowds = placeholdersAmong(heaviest, total).filter((one) => isCrowd(one, total) && isUncapped(one));
+  const notes = placeholderNotes(column, crowds, total);
   if (capped.length === 0) return notes;
   const note = importNote('beyond-record-cap', { column });
   return [

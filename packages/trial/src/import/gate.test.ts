@@ -8,11 +8,8 @@ import type { FileOptions } from '../index.ts';
 import { csv, tried } from '../testing/exports.ts';
 
 const N = 400;
-const catalogue = withTableFile(
-  '{ table: t, subject: id, columns: { ward: [north, south], dose: { type: integer, range: [0, 10] } } }',
-  't.yaml',
-  'CatalogueInvalid',
-);
+const TABLE = '{ table: t, subject: id, columns: { ward: [north, south], dose: { type: integer, range: [0, 10] } } }';
+const catalogue = withTableFile(TABLE, 't.yaml', 'CatalogueInvalid');
 
 /** The setting that follows these words in a refusal, as `--mapping` would take it. */
 const advised = (said: string, words: string): Partial<FileOptions> => {
@@ -112,6 +109,13 @@ const ORDINARY: readonly Ordinary[] = [
   ],
 ];
 const MORE_ORDINARY: readonly Ordinary[] = [
+  ['doses that double', csv('patient_id,dose', N, (i) => [i, [1, 2, 2, 8][i % 4]]), 'avg(dose) FROM t', 3.25],
+  [
+    'old years as days',
+    csv('patient_id,year', N, (i) => [i, `${1700 + 10 * (i % 25)}-01-01`]),
+    'count(year) FROM t',
+    400,
+  ],
   ['a few outliers', csv('id,dose', N, (i) => [i, i > 3 ? i % 9 : 12]), 'count(dose) FROM t', 400, { catalogue }],
   ['prices that end in 9', csv('customer_id,price', N, (i) => [i, [9, 19, 29, 99][i % 4]]), 'avg(price) FROM t', 39],
   ['years as days', csv('patient_id,year', N, (i) => [i, `19${60 + (i % 20)}-01-01`]), 'count(year) FROM t', 400],
@@ -125,6 +129,13 @@ test.each<Ordinary>([...ORDINARY, ...(LONG_RUN ? MORE_ORDINARY : [])])(
     expect(await tried({ 't.csv': file }, `SELECT ${select}`, options)).toMatchObject({ value });
   },
 );
+
+test('the advised range keeps the values as they are', async () => {
+  const ask = (options: Partial<FileOptions>) => tried({ 't.csv': WIDE_DOSES }, 'SELECT avg(dose) FROM t', options);
+  const range = /range: \[.*\]/.exec((await ask({ catalogue })).said)![0];
+  const wider = withTableFile(TABLE.replace('range: [0, 10]', range), 't.yaml', 'CatalogueInvalid');
+  expect([range, await ask({ catalogue: wider })]).toEqual(['range: [0, 30]', { value: 7.5, said: '' }]);
+});
 
 test('weekly files that overlap are refused, and equal purchases stay once the mapping says cumulative', async () => {
   // Each of 100 people buys twice a day, and one in ten the same thing.

@@ -44,10 +44,13 @@ const mergedPeopleNotes = async (
   sql: Pick<Sql, 'rows'>,
   files: readonly SourceFile[],
   { heading, inFiles }: TableColumn,
-  placeholders: readonly CountedName[],
+  heaviest: readonly CountedName[],
+  total: number,
 ): Promise<Note[]> => {
   const paths = files.map(({ path }) => path).join(' and ');
-  const notes = placeholderNotes(heading, placeholders).map((note) => prefixedNote(`${paths}: `, note));
+  const notes = placeholderNotes(heading, placeholdersAmong(heaviest, total), total).map((note) =>
+    prefixedNote(`${paths}: `, note),
+  );
   for (const [i, { path, table, settings }] of files.entries()) {
     const ofKey = await partialKeyNotes(sql, keptRows(table, settings), inFiles[i]!);
     notes.push(...ofKey.map((note) => prefixedNote(`${path}: `, note)));
@@ -142,9 +145,7 @@ export const profilesOf = async (
   // LINKED_PERSON is the column that was added to a table whose own rows name no person.
   const namesPerson = subject.heading !== LINKED_PERSON;
   const doubts =
-    namesPerson && !hasOneRowEach
-      ? await mergedPeopleNotes(sql, files, subject, placeholdersAmong(heaviest, sample.total))
-      : [];
+    namesPerson && !hasOneRowEach ? await mergedPeopleNotes(sql, files, subject, heaviest, sample.total) : [];
   return {
     ...people,
     notes: [...people.notes, ...doubts],

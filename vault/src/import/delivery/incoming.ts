@@ -33,7 +33,7 @@ export const isKeyed = ({ fields }: StagedFile): boolean => fields.some(({ name 
 export const equalSql = (a: string, b: string, columns: readonly string[]): string =>
   columns.map((name) => `${a}.${name} IS NOT DISTINCT FROM ${b}.${name}`).join(' AND ');
 
-/** Fits stored records to lists and ranges as the file's rows were. A record that was stored as written still equals its row. */
+/** Fits records to lists and ranges as the file's rows were, so that one stored as written still equals its row. */
 export const fittedSql = ({ fitted }: StagedFile, records: string): string => {
   const values = Array.from(fitted, ([name, value]) => `${value} AS ${quoteIdentifier(name)}`);
   return values.length === 0 ? records : `(SELECT * REPLACE (${values.join(', ')}) FROM ${records})`;

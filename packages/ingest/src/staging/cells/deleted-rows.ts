@@ -12,6 +12,11 @@ const UNSET = ['', ...FALSE_WORDS, ...[...MARKERS, ...DOUBTFUL_MARKERS].map((mar
 /** A column such as `lines_deleted` counts things, and marks no row. A mark is 1, a word, a day or a Unix time. */
 const COUNT = '[2-9]|[1-9][0-9]{1,6}';
 
+const awaitedNote = (column: string): ImportNote => {
+  const note = importNote('deletions-awaited', { column });
+  return note`column ${column} marks no row yet; a file in which it does is refused, unless mapping.where or mapping.deleted names it`;
+};
+
 /** `isKept` is the condition of `mapping.where`. The file is read only if it has such a heading. */
 export const deletedRowNotes = async (
   sql: Pick<Sql, 'rows'>,
@@ -25,17 +30,10 @@ export const deletedRowNotes = async (
          SELECT DISTINCT lower(trim(${asText(cell, type)})) AS value FROM ${source} WHERE ${isKept})
        WHERE NOT ${among('value', UNSET)}`,
     );
-    if (found!['counts'] === true) continue;
-
-    const about = { column: name };
-    notes.push(
-      found!['counts'] === null
-        ? importNote(
-            'deletions-awaited',
-            about,
-          )`column ${name} marks no row yet; a file in which it does is refused, unless mapping.where or mapping.deleted names it`
-        : importNote('deletions-unmapped', about)`column ${name} ${deletionNote(name)}`,
-    );
+    // Without any marked row, `counts` is NULL.
+    if (found!['counts'] === null) notes.push(awaitedNote(name));
+    else if (found!['counts'] === false)
+      notes.push(importNote('deletions-unmapped', { column: name })`column ${name} ${deletionNote(name)}`);
   }
   return notes;
 };

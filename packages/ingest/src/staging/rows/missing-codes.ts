@@ -4,7 +4,7 @@ import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { Mapping } from '@scs/protocol/resources';
 import { cellReader } from '../../cells.ts';
 import { FEW_ROWS, isMoreThanFew } from '../../gate/few.ts';
-import { codesAmong, codesText, mayBeCode } from '../../guess/missing-codes.ts';
+import { codesAmong, codesText, mayBeCode, type CountedNumber } from '../../guess/missing-codes.ts';
 import { isKeyHeading } from '../../guess/person-column.ts';
 import { rowsOf } from '../../guess/profile.ts';
 import { settingText } from '../../guess/settings.ts';
@@ -18,11 +18,13 @@ import type { Sql } from '../database/sql.ts';
 
 /** Codes lie at the ends of a column's values, so this many are fetched from each end. */
 const END_VALUES = 20;
-/** Even a few codes refuse a file if they move its mean by this share. They must be unlike any real value, as -99 and 999 are. */
+/** Even a few codes refuse a file if they move its mean by this share, and are as plain as -99 and 999. */
 const NOTABLE_SHIFT = 0.01;
 const SURE_CODE = /^(-\d\d|-?\d{3})/;
 /** A day stands out if it has so many times the rows of the average day. */
 const SPIKE = 10;
+/** A day stands alone if no other lies within so many days, except the next ones. A series of decades does not. */
+const LONE_DAYS = 4000;
 const MAX_SPELLINGS = 20;
 
 interface Search {
@@ -38,29 +40,49 @@ export interface FoundCodes {
   readonly stored: readonly string[];
 }
 
+/** A report outlives an erasure, so it does not quote the codes. */
+const rareCodesNote = (column: string, rows: number): ImportNote => {
+  const note = importNote('rare-codes', { column });
+  return note`column ${column}: ${rows} rows have a number such as 99 or -1, apart from the others; if it means "missing", list it in the attribute's missing`;
+};
+
 /** The advised entry repeats the mapping's own, since it takes its place. */
-const codesNote = (
-  code: 'missing-codes' | 'rare-codes',
-  { from: column, name, of, kind }: ExpectedField,
-  { entries }: Search,
-  found: { readonly cells: readonly string[]; readonly rows: number },
-): ImportNote => {
+const codesNote = (field: ExpectedField, { entries }: Search, cells: readonly string[], rows: number): ImportNote => {
+  const { from: column, name, of, kind } = field;
   const given = entries.find(({ attribute }) => attribute === name || attribute === of?.field);
   const { attribute = of?.field ?? name, column: _, values = [], ...spelling } = given ?? {};
-  const missing = [...(given?.missing ?? []), ...found.cells];
-  const setting = settingText(attribute, column, { ...spelling, ...(values.length > 0 && { values }), missing });
-  // A report outlives an erasure, so a few people's codes are not quoted there.
-  if (code === 'rare-codes')
-    return importNote(code, {
-      column,
-    })`column ${column} has ${found.rows} values such as 99 or -1, apart from its others; if they mean "missing", list them in the attribute's missing`;
-  const says = {
-    text: codesText(found.cells, found.rows, kind === 'integer' ? 'numbers' : 'days'),
-    logged: 'has codes such as -99 or 1900-01-01',
-  };
-  return importNote(code, {
-    column,
-  })`column ${column} ${says}; if that means "missing", give the mapping ${{ text: setting, logged: "the attribute's missing" }}`;
+  const missing = [...(given?.missing ?? []), ...cells];
+  const entry = settingText(attribute, column, { ...spelling, ...(values.length > 0 && { values }), missing });
+  const found = codesText(cells, rows, kind === 'integer' ? 'numbers' : 'days');
+  const says = { text: found, logged: 'has codes such as -99 or 1900-01-01' };
+  const advice = { text: `give the mapping ${entry}`, logged: "list them in the attribute's missing" };
+  return importNote('missing-codes', { column })`column ${column} ${says}; if that means "missing", ${advice}`;
+};
+
+interface NumberColumn {
+  /** The numbers at its ends that are no codes. */
+  readonly usual: readonly number[];
+  /** A range limits the harm of a few codes. */
+  readonly isClamped: boolean;
+  /** The sum of its absolute values, and their number. */
+  readonly size: number;
+  readonly values: number;
+}
+
+/** Whether numbers that stand apart refuse the file. */
+const areSurelyCodes = (codes: readonly CountedNumber[], { usual, isClamped, size, values }: NumberColumn): boolean => {
+  const least = Math.min(...usual);
+  const most = Math.max(...usual);
+  // Doses of 1, 2 and 8 are ordinary, and so are ratings of -1, 0 and 1.
+  const mayBeReal = ({ number }: CountedNumber): boolean =>
+    number === 7 || number === 8 || (number === -1 && least === 0 && most === 1);
+  if (codes.every(mayBeReal)) return false;
+  if (isMoreThanFew(rowsOf(codes), values)) return true;
+  if (isClamped && rowsOf(codes) <= FEW_ROWS) return false;
+  const isPlain = ({ number }: CountedNumber): boolean =>
+    SURE_CODE.test(String(number)) && Math.max(least - number, number - most) > most - least;
+  const shift = codes.filter(isPlain).reduce((sum, { number, rows }) => sum + Math.abs(number) * rows, 0);
+  return shift > NOTABLE_SHIFT * size;
 };
 
 /** A marker is compared as text, so the advice needs the file's own spellings, such as -99,00. */
@@ -104,16 +126,14 @@ const numberCodes = async (search: Search, input: FieldInput, extent: Extent): P
   if (codes.length === 0) return [];
 
   const rows = rowsOf(codes);
-  const shift = codes.reduce((sum, code) => sum + Math.abs(Number(code.stored)) * code.rows, 0);
-  // A range limits the harm of a few codes.
-  const isClamped = field.of?.limits?.some(({ kind }) => kind === 'OutOfRange') && rows <= FEW_ROWS;
-  const movesMean =
-    codes.some(({ number }) => SURE_CODE.test(String(number))) && shift > NOTABLE_SHIFT * Number(tally[0]!['size']);
-  if (!isMoreThanFew(rows, extent.values) && (isClamped || !movesMean))
-    return [{ field: field.name, stored: [], note: codesNote('rare-codes', field, search, { cells: [], rows }) }];
+  const usual = ends.filter((end) => !codes.includes(end)).map(({ number }) => number);
+  const isClamped = field.of?.limits?.some(({ kind }) => kind === 'OutOfRange') === true;
+  const size = Number(tally[0]!['size']) / unit;
+  if (!areSurelyCodes(codes, { usual, isClamped, size, values: extent.values }))
+    return [{ field: field.name, stored: [], note: rareCodesNote(field.from, rows) }];
   const stored = codes.map((code) => code.stored);
   const cells = await spellingsOf(search, input, stored);
-  return [{ field: field.name, stored, note: codesNote('missing-codes', field, search, { cells, rows }) }];
+  return [{ field: field.name, stored, note: codesNote(field, search, cells, rows) }];
 };
 
 /** A day such as 1970-01-01 is real if it lies among the others, and has no more rows than they do. */
@@ -121,16 +141,17 @@ const dayCodes = async (search: Search, { field }: FieldInput): Promise<FoundCod
   const column = quoteIdentifier(field.name);
   const day = field.kind === 'date' ? column : `make_timestamp(${column})::DATE`;
   const days = await search.sql.rows(
-    `WITH days AS (SELECT ${day} AS day, count(*) AS rows FROM staged WHERE day IS NOT NULL GROUP BY 1)
-     SELECT day::VARCHAR AS day, rows, (SELECT sum(rows) FROM days) AS total
-       FROM days, (SELECT min(day) AS first, max(day) AS last, avg(rows) AS usual FROM days WHERE NOT (${isPlaceholderDaySql('day')}))
-       WHERE (${isPlaceholderDaySql('day')}) AND strftime(day, '%m-%d') IN ('01-01', '12-30', '12-31')
-         AND (rows > ${SPIKE} * usual OR greatest(first - day, day - last) > greatest(last - first, 3650)) ORDER BY 1 LIMIT ${MAX_SPELLINGS}`,
+    `WITH days AS (SELECT ${day} AS value, count(*) AS rows FROM staged WHERE ${column} IS NOT NULL GROUP BY 1)
+     SELECT value::VARCHAR AS day, rows, total FROM days d, (SELECT sum(rows) AS total, count(*) AS different FROM days)
+       WHERE (${isPlaceholderDaySql('value')}) AND strftime(value, '%m-%d') IN ('01-01', '12-30', '12-31') AND rows < total
+         AND (rows * (different - 1) > ${SPIKE} * (total - rows)
+           OR NOT EXISTS (FROM days o WHERE abs(o.value - d.value) BETWEEN 3 AND ${LONE_DAYS}))
+       ORDER BY 1 LIMIT ${MAX_SPELLINGS}`,
   );
   const rows = days.reduce((sum, one) => sum + Number(one['rows']), 0);
   if (!isMoreThanFew(rows, Number(days[0]?.['total']))) return [];
   const cells = days.map((one) => String(one['day']));
-  return [{ field: field.name, stored: [], note: codesNote('missing-codes', field, search, { cells, rows }) }];
+  return [{ field: field.name, stored: [], note: codesNote(field, search, cells, rows) }];
 };
 
 /**

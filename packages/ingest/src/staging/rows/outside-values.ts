@@ -5,9 +5,10 @@ import { findingLine, type Finding } from '../../findings.ts';
 import { FEW_ROWS, isMoreThanFew } from '../../gate/few.ts';
 import { toYamlFlow } from '../../guess/settings.ts';
 import { importNote, type ImportNote } from '../../import-note.ts';
+import { sentence, type Sentence } from '../../progress.ts';
 import { storedSql } from '../cells/not-null.ts';
 import type { Sql } from '../database/sql.ts';
-import type { OutsideRules } from './listed-values.ts';
+import { listSql, type OutsideRules } from './listed-values.ts';
 
 /** Even a small share of values refuses a file, if clamping them would change their column's sum by this share. */
 const NOTABLE_SHIFT = 0.05;
@@ -22,47 +23,69 @@ interface Outside {
   readonly codes: readonly string[] | undefined;
 }
 
-const changesAnswers = async (sql: Sql, { attribute, limit, finding, rows, codes = [] }: Outside): Promise<boolean> => {
-  const value = quoteIdentifier(attribute.name);
-  const stored = storedSql(attribute);
-  const isCode = codes.length > 0 ? `${value} IN (${codes.join()})` : 'false';
-  if (limit.kind === 'NotListed') {
-    const isUnlistedCode =
-      codes.length > 0 ? `${isCode} AND ${value} NOT IN (${limit.values.map(stored).join()})` : 'false';
-    const [row] = await sql.rows(
-      `SELECT count(${value}) AS total, count(*) FILTER (${isUnlistedCode}) AS codes FROM ${rows}`,
-    );
-    return isMoreThanFew(finding.rows - Number(row!['codes']), Number(row!['total']));
-  }
-  const [row] = await sql.rows(
-    `SELECT count(*) AS total, count(*) FILTER (excess > 0) AS outside, sum(excess) > ${NOTABLE_SHIFT} * sum(abs(number)) AS shifts FROM (
-       SELECT ${value}::DOUBLE AS number, greatest(${stored(limit.low)} - ${value}::DOUBLE, ${value}::DOUBLE - (${stored(limit.high)}), 0) AS excess
-       FROM ${rows} WHERE ${value} IS NOT NULL AND NOT ${isCode})`,
-  );
-  const outside = Number(row!['outside']);
-  return isMoreThanFew(outside, Number(row!['total'])) || (outside > FEW_ROWS && row!['shifts'] === true);
+type Limit<Kind> = ValueLimit & { readonly kind: Kind };
+
+const isCodeSql = ({ attribute, codes = [] }: Outside): string =>
+  codes.length > 0 ? `${quoteIdentifier(attribute.name)} IN (${codes.join()})` : 'false';
+
+const outsideNote = ({ finding }: Outside, says: string, choices: Sentence): ImportNote => {
+  const { column } = finding;
+  const found = { text: findingLine({ ...finding, says }), logged: `column ${column}: values ${says}` };
+  return importNote('values-outside', { column })`${found}; ${choices}`;
 };
 
-const choicesFor = ({ limit, attribute }: Outside): string => {
-  const columns = toYamlFlow([limit.column]);
-  if (limit.kind === 'NotListed')
-    return `add them to the table's list, or translate them by the attribute's values; to count them as ${limit.otherwise}, give the mapping dropOutside: ${columns}`;
+const unlistedNotes = async (sql: Sql, outside: Outside, limit: Limit<'NotListed'>): Promise<ImportNote[]> => {
+  const { attribute, finding, rows } = outside;
+  // The table's author has decided where the unlisted values go.
+  if (!limit.isPartial && limit.otherwise !== 'NULL') return [];
+  const value = quoteIdentifier(attribute.name);
+  const isUnlistedCode = `${isCodeSql(outside)} AND ${value} NOT IN ${listSql(limit.values.map(storedSql(attribute)))}`;
+  const [row] = await sql.rows(
+    `SELECT count(${value}) AS total, count(*) FILTER (${isUnlistedCode}) AS codes FROM ${rows}`,
+  );
+  if (!isMoreThanFew(finding.rows - Number(row!['codes']), Number(row!['total']))) return [];
+  const choices = sentence`add them to the table's list, or translate them by the attribute's values; to count them as ${limit.otherwise}, give the mapping dropOutside: ${toYamlFlow([limit.column])}`;
+  return [outsideNote(outside, 'are not listed', choices)];
+};
+
+/** A range becomes public, so its end is rounded outward, to one digit. */
+const roundedEnd = (end: number, round: (number: number) => number): number => {
+  const step = 10 ** Math.floor(Math.log10(Math.abs(end) || 1));
+  return Number((round(end / step) * step).toPrecision(1));
+};
+
+const outOfRangeNotes = async (sql: Sql, outside: Outside, limit: Limit<'OutOfRange'>): Promise<ImportNote[]> => {
+  const { attribute, rows } = outside;
+  const { column, low, high } = limit;
+  const value = quoteIdentifier(attribute.name);
+  const numbers = `SELECT ${value} / ${10 ** (attribute.places ?? 0)} AS number FROM ${rows} WHERE ${value} IS NOT NULL AND NOT ${isCodeSql(outside)}`;
+  const [row = {}] = await sql.rows(
+    `SELECT count(*) AS total, count(*) FILTER (excess > 0) AS outside, min(number) AS least, max(number) AS most,
+         sum(excess) > ${NOTABLE_SHIFT} * sum(abs(number)) AS shifts
+       FROM (SELECT number, greatest(${low}::DOUBLE - number, number - (${high})::DOUBLE, 0) AS excess FROM (${numbers}))`,
+  );
+  const [total = 0, count = 0, least = 0, most = 0] = ['total', 'outside', 'least', 'most'].map((name) =>
+    Number(row[name]),
+  );
+  if (!isMoreThanFew(count, total) && !(count > FEW_ROWS && row['shifts'] === true)) return [];
+
+  const wider = [
+    least < Number(low) ? roundedEnd(least, Math.floor) : low,
+    most > Number(high) ? roundedEnd(most, Math.ceil) : high,
+  ];
+  const range = { text: `range: [${wider.join(', ')}]`, logged: 'a wider range' };
+  const columns = toYamlFlow([column]);
   const dropping = attribute.notNull?.length
     ? ''
     : `; to store them as missing, give the mapping dropOutside: ${columns}`;
-  return `widen the table's range, or convert their unit by mapping.computed; to count them as the nearer end, give the mapping clampOutside: ${columns}${dropping}`;
+  const choices = sentence`if they have another unit, convert them by mapping.computed; to count them as they are, give the table's column ${range}; to count them as the nearer end, give the mapping clampOutside: ${columns}${dropping}`;
+  return [outsideNote(outside, `are outside ${low} to ${high}`, choices)];
 };
 
 /** Returns one note at most. */
 export const outsideNotes = async (sql: Sql, outside: Outside, rules: OutsideRules): Promise<ImportNote[]> => {
   const { limit, finding } = outside;
-  const { column } = limit;
-  const isClamped = limit.kind === 'OutOfRange' && rules.clampOutside?.includes(column);
-  // The table's author has decided where the unlisted values go.
-  const hasCatchAll = limit.kind === 'NotListed' && !limit.isPartial && limit.otherwise !== 'NULL';
-  const isDecided = isClamped || hasCatchAll || rules.dropOutside?.includes(column);
-  if (isDecided || finding.rows <= FEW_ROWS || !(await changesAnswers(sql, outside))) return [];
-  const says = limit.kind === 'OutOfRange' ? `are outside ${limit.low} to ${limit.high}` : 'are not listed';
-  const found = { text: findingLine({ ...finding, says }), logged: `column ${column}: values ${says}` };
-  return [importNote('values-outside', { column })`${found}; ${choicesFor(outside)}`];
+  if (finding.rows <= FEW_ROWS || rules.dropOutside?.includes(limit.column)) return [];
+  if (limit.kind === 'NotListed') return unlistedNotes(sql, outside, limit);
+  return rules.clampOutside?.includes(limit.column) ? [] : outOfRangeNotes(sql, outside, limit);
 };
