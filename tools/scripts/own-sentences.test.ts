@@ -26,6 +26,7 @@ const NO_PRODUCT = /^(test|tools|contracts|examples)\/|\.test\.|\/(testing|tests
 const FOREIGN: Readonly<Record<string, readonly string[]>> = {
   'chain-fault.ts': ['of gas'],
   'command.ts': ['Unknown option'],
+  'consent-proposal.ts': ['match and combine'],
   'database.ts': ['does not exist'],
   'engine.ts': ['Out of'],
   'entries.ts': ['to pay'],

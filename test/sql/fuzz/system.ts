@@ -151,7 +151,9 @@ export class System implements Disposable {
     using folder = temporaryFolder();
     const file = world.tables.map((table) => tableFile(table, world.tables)).join('\n---\n');
     const catalogue = withTableFile(file, 'tables.yaml', 'CatalogueInvalid');
-    const mappings = [{ settings: { verbatim: true } }];
+    // The rows have edge values and repeats on purpose.
+    const accept = ['missing-codes', 'rows-copied', 'old-versions', 'person-placeholder', 'similar-names'];
+    const mappings = [{ settings: { verbatim: true, accept } }];
     const closing = new DisposableStack();
     const records = closing.use(await fileRecords({ data: await writeFiles(world, folder.path), catalogue, mappings }));
     await removePlaceholders(world, records);

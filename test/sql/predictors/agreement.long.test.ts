@@ -102,6 +102,7 @@ describe.each([
   );
   const tried = async (...args: string[]): Promise<string> => {
     const files = ['--data', data, '--catalogue', tableFile, '--model', `m=${modelFile}`];
+    files.push('--mapping', 'accept: [missing-codes]');
     const { code, out, err } = await symphony([...args, ...files, '--policy', 'study', '--epsilon', '0.5', '--notes']);
     expect(code, err).toBe(0);
     return out;
