@@ -43,7 +43,7 @@ export interface FoundCodes {
 /** A report outlives an erasure, so it does not quote the codes. */
 const rareCodesNote = (column: string, rows: number): ImportNote => {
   const note = importNote('rare-codes', { column });
-  return note`column ${column}: ${rows} rows have a number such as 99 or -1, apart from the others; if it means "missing", list it in the attribute's missing`;
+  return note`column ${column} has a number such as 99 or -1 in ${rows} of its rows, apart from the others; if it means "missing", list it in the attribute's missing`;
 };
 
 /** The advised entry repeats the mapping's own, since it takes its place. */
