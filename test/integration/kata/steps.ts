@@ -178,7 +178,8 @@ export const importContacts = async (enterprise: Party): Promise<void> => {
   const rows = Array.from({ length: 3000 }, (_, i) => `${name}-${i + 1},${first + i}@mail.example,true`);
   writeFileSync(join(enterprise.folder, 'contacts.csv'), ['id,person.email,reachable', ...rows].join('\n'));
   const domain = { name: 'clinic.contact', usages: ['analytics'], classes: ['query'] };
-  const matching = { identifiers: ['person.email'], partners: [`${partner}/hospital`], hosts: ['alder'] };
+  const partners = [`${partner}/hospital`];
+  const matching = { identifiers: ['person.email'], partners, hosts: ['alder'], neutralHost: false };
   const patch = [
     { op: 'add', path: '/spec/domains/-', value: domain },
     { op: 'add', path: '/spec/matching', value: matching },

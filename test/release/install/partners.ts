@@ -50,7 +50,8 @@ const addressOf = async (party: Party, keys: string): Promise<string> =>
 
 /** The Vault has 300 buyers, whose e-mail addresses are numbered from `first`. */
 const openVault = async (party: Party, name: string, partner: string, producer: string, first: number) => {
-  const matching = { identifiers: ['person.email'], partners: [`${partner}/shoppers`], hosts: ['alder'] };
+  const partners = [`${partner}/shoppers`];
+  const matching = { identifiers: ['person.email'], partners, hosts: ['alder'], neutralHost: false };
   const buyers = Array.from({ length: 300 }, (_, i) => `${name}-${i},${first + i}@mail.example,${producer},2024-03-01`);
   writeFileSync(join(party.folder, 'buyers.csv'), ['subject,person.email,producer,purchase.day', ...buyers].join('\n'));
   await party.run(`
