@@ -449,7 +449,9 @@ spec:
                     - partners
                     - hosts
                   x-kubernetes-validations:
-                    - rule: has(self.neutralHost) || !self.hosts.exists(h, self.partners.exists(p, p.startsWith(h + '/')))
+                    - optionalOldSelf: true
+                      rule: has(self.neutralHost) || oldSelf.hasValue() && oldSelf.value() == self || !self.hosts.exists(h,
+                        self.partners.exists(p, p.startsWith(h + '/')))
                       message: "a partner is among the hosts, and one that breaks its own machine's enclave can read your people's rows. Set
                         neutralHost: true and list a third enterprise, or neutralHost: false if you trust the partner
                         with that"

@@ -79,11 +79,10 @@ function nodeAt(root: Schema, path: string): Schema {
 }
 
 const asRules = (validations: readonly Validation[]): object[] =>
-  validations.map(({ rule, message }) => ({
-    rule,
-    message,
-    ...(rule.includes('oldSelf') ? { reason: 'FieldValueForbidden' } : {}),
-  }));
+  validations.map((validation) => {
+    const forbidsChange = validation.rule.includes('oldSelf') && !validation.optionalOldSelf;
+    return { ...validation, ...(forbidsChange && { reason: 'FieldValueForbidden' }) };
+  });
 
 function addRulesAndListTypes(root: Schema, definition: Definition): void {
   for (const [path, validations] of Object.entries(definition.validations))

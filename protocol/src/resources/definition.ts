@@ -5,6 +5,8 @@ import type { z } from 'zod';
 export interface Validation {
   readonly rule: string;
   readonly message: string;
+  /** The rule also checks a new object, for which `oldSelf` has no value. */
+  readonly optionalOldSelf?: true;
 }
 /** A column of `kubectl get`. With priority 1, it appears only with `-o wide`. */
 export interface Column {

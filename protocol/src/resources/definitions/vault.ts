@@ -135,7 +135,11 @@ export const Vault: Definition = {
     ],
     'spec.matching': [
       {
-        rule: "has(self.neutralHost) || !self.hosts.exists(h, self.partners.exists(p, p.startsWith(h + '/')))",
+        // Kubernetes before 1.33 would otherwise refuse each status of a Vault that was stored without the choice.
+        optionalOldSelf: true,
+        rule:
+          'has(self.neutralHost) || oldSelf.hasValue() && oldSelf.value() == self || ' +
+          "!self.hosts.exists(h, self.partners.exists(p, p.startsWith(h + '/')))",
         message:
           "a partner is among the hosts, and one that breaks its own machine's enclave can read your people's rows. Set neutralHost: true and list a third enterprise, or neutralHost: false if you trust the partner with that",
       },
