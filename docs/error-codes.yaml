@@ -2752,7 +2752,9 @@ topics:
           [the bucket](reference/operations.md#a-bucket-for-the-archive).
           Its log has the cause: missing access keys, a missing permission, or a store that does not answer. The backup
           also waits for blocks that the master still fetches from the others. The master sends everything once it can.
-        fix: Fix it soon, because the backup is old meanwhile, and the volume fills.
+        fix: |-
+          Fix it soon, because the backup is old meanwhile, and the volume fills. If the log says that the masters began
+          anew, [restore them](operate/backups.md#restore-the-masters), or set another `masters.archive.prefix`.
       MasterAway:
         cause: |-
           A master does not answer. The alert fires after five minutes without metrics from a master of this cluster. For

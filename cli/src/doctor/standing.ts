@@ -34,7 +34,7 @@ const MASTER_ALARMS: readonly Alarm[] = [
   },
   {
     reason: 'ArchiveNotSent',
-    message: "Its newest blocks are not backed up. Check the bucket's access keys in its Secret.",
+    message: "Its newest blocks are not backed up, and its log says why. Its Secret may lack the bucket's access keys.",
     fires: (metric) => metric('scs_backup_behind') > 0,
   },
 ];

@@ -7,12 +7,12 @@ import { buffer } from 'node:stream/consumers';
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { hex } from '@scs/protocol/core';
 import { committeeOf, encodeBlock } from '@scs/protocol/log';
+import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { logOf } from '@scs/protocol/testing/log.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { CloudError } from '@scs/runtime/cloud';
 import { silent } from '@scs/runtime/testing/loggers.ts';
-import { packFile } from '../log/archive/archive-file.ts';
 import type { Bucket } from '../log/archive/bucket-store.ts';
 import { LogBackup } from '../log/archive/log-backup.ts';
 import type { StoredBlock } from '../log/storage/disk.ts';
@@ -25,15 +25,14 @@ const { signal } = new AbortController();
 let world: World;
 let log: readonly StoredBlock[];
 
+const blocksOf = (group: World): StoredBlock[] =>
+  logOf(group).map(({ block, certificate }) => ({ height: block.height, bytes: encodeBlock(block), certificate }));
+
 beforeAll(() => {
   world = World.ready();
   world.runTo(world.submit(aTask()), 'completed');
   while (world.blocks.length < 270) world.observe();
-  log = logOf(world).map(({ block, certificate }) => ({
-    height: block.height,
-    bytes: encodeBlock(block),
-    certificate,
-  }));
+  log = blocksOf(world);
 });
 
 const bucketIn =
@@ -48,9 +47,8 @@ const bucketIn =
     },
   });
 
-const aMaster = (objects: Objects, blocks: readonly StoredBlock[] = []) => {
+const aMaster = (objects: Objects, blocks: readonly StoredBlock[] = [], { genesis, genesisDigest } = world) => {
   const folder = mkdtempSync(join(tmpdir(), 'scs-restore-'));
-  const { genesis, genesisDigest } = world;
   const place = { folder, genesis: genesisDigest, committee: committeeOf(genesis), master: 0 };
   const storage = openStorage({ ...place, bucketAt: bucketIn(objects) });
   onTestFinished(() => {
@@ -100,6 +98,27 @@ test('X1: a master on an older volume does not shorten its backup, and a gap cou
   expect([await heightIn(older.backup), older.backup.unsent()]).toEqual([32n, 0]);
 });
 
+test('X1: two groups in one bucket each keep a whole backup', async () => {
+  const objects: Objects = new Map();
+  await aMaster(objects, log).backup.send(signal);
+  const later = World.ready(aGenesis({ name: 'later' }));
+  await aMaster(objects, blocksOf(later), later).backup.send(signal);
+  for (const group of [world, later])
+    expect(await heightIn(aMaster(objects, [], group).backup)).toBe(blocksOf(group).at(-1)!.height);
+});
+
+test('X1: masters that began anew without a restore say so, and leave the backup alone', async () => {
+  const objects: Objects = new Map();
+  await aMaster(objects, log.slice(0, 20)).backup.send(signal);
+  const before = new Map(objects);
+  const anew = new World(world.genesis);
+  anew.time += 1_000;
+  anew.observe();
+  const { backup } = aMaster(objects, blocksOf(anew));
+  await expect(backup.send(signal)).rejects.toThrow('masters.restore');
+  expect([backup.unsent(), objects]).toEqual([1, before]);
+});
+
 test('X1: after a recovery, the abandoned blocks are not restored', async () => {
   const objects: Objects = new Map();
   const { backup, archive } = aMaster(objects, log.slice(0, 20));
@@ -114,6 +133,6 @@ test('X1: a restore takes no block without its certificate, and no empty bucket 
   const objects: Objects = new Map();
   await expect(aMaster(objects).restore()).rejects.toThrow('no backup of this master');
   const forged = { ...log[0]!, certificate: { ...log[0]!.certificate, votes: [] } };
-  objects.set('backup-0/0000000000000001', Uint8Array.from((await packFile(world.genesisDigest, [forged])).content));
+  await aMaster(objects, [forged]).backup.send(signal);
   await expect(aMaster(objects).restore()).rejects.toMatchObject({ code: 'CertificateInvalid' });
 });

@@ -1,9 +1,10 @@
 /**
  * A master's backup is a copy of all its blocks in its bucket (rule X1; docs/design/agreement.md, "Backups"). The
  * objects have the archive's format, and are named by their first height. The last one is written again as it grows.
- * Each generation of the masters has a folder of its own, because a recovery can abandon blocks.
+ * Each group has its own folders, because a later one may get the same bucket. So does each generation of its masters,
+ * because a recovery can abandon blocks.
  */
-import type { Committee } from '@scs/protocol/core';
+import { equalBytes, type Committee } from '@scs/protocol/core';
 import { errorFields, type Clock, type Logger } from '@scs/runtime';
 import type { StoredBlock } from '../storage/disk.ts';
 import type { Archive } from './archive.ts';
@@ -23,6 +24,9 @@ interface OpenObject {
   readonly first: bigint;
   readonly last: bigint;
 }
+
+const BEGUN_ANEW =
+  'the masters began anew, and the bucket has an earlier log of this group. To go on with that log, start them on empty volumes with masters.restore. To give it up, set another masters.archive.prefix';
 
 const objectName = (first: bigint): string => String(first).padStart(16, '0');
 
@@ -52,7 +56,8 @@ export class LogBackup {
   }
 
   #bucketOf(generation: bigint): Bucket {
-    return this.#options.bucketAt(`backup-${generation}/`);
+    const { bucketAt, genesis } = this.#options;
+    return bucketAt(`backup-${genesis.slice(0, 16)}-${generation}/`);
   }
   async #read(bucket: Bucket, first: bigint): Promise<readonly StoredBlock[]> {
     const content = await bucket.get(objectName(first), MAX_FILE_BYTES);
@@ -64,15 +69,25 @@ export class LogBackup {
     return Number(this.#isBehind);
   }
 
-  async #findOpenObject(): Promise<OpenObject> {
-    const first = (await firstHeights(this.#bucket)).at(-1);
-    if (first === undefined) return { first: 1n, last: 0n };
-    try {
-      return openObjectAfter(await this.#read(this.#bucket, first));
-    } catch (error) {
+  /** Returns undefined for a damaged object. */
+  #tryRead(first: bigint): Promise<readonly StoredBlock[] | undefined> {
+    return this.#read(this.#bucket, first).catch((error: unknown) => {
       if (!(error instanceof ArchiveError)) throw error;
-      return { first, last: first - 1n };
-    }
+      return undefined;
+    });
+  }
+
+  /** Returns undefined until this master has block 1. Rejects if the backup begins with another. */
+  async #findOpenObject(): Promise<OpenObject | undefined> {
+    const own = await this.#options.archive.block(1n);
+    if (!own) return undefined;
+    const firsts = await firstHeights(this.#bucket);
+    const stored = firsts[0] === 1n ? (await this.#tryRead(1n))?.[0] : undefined;
+    if (stored && !equalBytes(stored.bytes, own.bytes)) throw new Error(BEGUN_ANEW);
+    const first = firsts.at(-1);
+    if (first === undefined) return { first: 1n, last: 0n };
+    const blocks = await this.#tryRead(first);
+    return blocks ? openObjectAfter(blocks) : { first, last: first - 1n };
   }
 
   async #blocksOfObject(first: bigint): Promise<readonly StoredBlock[]> {
@@ -84,12 +99,12 @@ export class LogBackup {
     return blocks;
   }
 
-  /** Sends the blocks that the bucket lacks. Rejects with CloudError or ArchiveError. */
+  /** Sends the blocks that the bucket lacks. Rejects if it can't, or if the bucket has another log. */
   async send(signal: AbortSignal): Promise<void> {
     const { archive, genesis } = this.#options;
     try {
       this.#open ??= await this.#findOpenObject();
-      while (!signal.aborted && (await archive.block(this.#open.last + 1n))) {
+      while (!signal.aborted && this.#open && (await archive.block(this.#open.last + 1n))) {
         const { first, last }: OpenObject = this.#open;
         const blocks = await this.#blocksOfObject(first);
         // A master that still fetches older blocks must not shorten its backup.
@@ -98,7 +113,7 @@ export class LogBackup {
         this.#open = openObjectAfter(blocks);
         if (!isFull(blocks)) break;
       }
-      this.#isBehind = archive.hole(this.#open.last + 1n) !== undefined;
+      this.#isBehind = archive.hole((this.#open?.last ?? 0n) + 1n) !== undefined;
     } catch (error) {
       this.#isBehind = true;
       throw error;
