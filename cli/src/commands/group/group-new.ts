@@ -186,6 +186,8 @@ const printNextSteps = ({ out }: Invocation, folder: GroupFolder, group: GroupFi
     out(
       `Send ${FUNDS_TO_PUBLISH} to the publisher, ${genesis.chain.contract}, once "group publish" has built the contracts.`,
     );
+  if (group.profile !== 'simulation' && group.chain?.network !== 'devnet')
+    out("Helm also needs masters.archive.bucket for the masters' backup: see docs/operate/backups.md.");
   out(`Keep a copy of ${folder.at('keys')} offline. Then install the masters, with another -f for any values of your own:
   kubectl apply --server-side -f ${folder.at('secrets.yaml')}
   helm upgrade --install scs scs-${VERSION}.tgz -n ${SYSTEM_NAMESPACE} -f ${folder.at('values.yaml')}
