@@ -1,6 +1,6 @@
 /** Opens everything that a Vault has stored, with its owner's keys. */
 import { readdir, readFile } from 'node:fs/promises';
-import { join, parse } from 'node:path';
+import { join, parse, relative, sep } from 'node:path';
 import { inflateRawSync } from 'node:zlib';
 import { decodeCanonical, fromHex, hex, quoteIdentifier } from '@scs/protocol/core';
 import { consentRowsOf } from '@scs/vault/internal/journal/packed-consents.ts';
@@ -82,7 +82,7 @@ export const everythingIn = async (store: VaultStore, folder: string): Promise<S
   const segments = await segmentsOf(store);
   for (const file of await readdir(folder, { recursive: true, withFileTypes: true })) {
     const kind = parse(file.parentPath).name;
-    if (!file.isFile() || kind === 'import') continue;
+    if (!file.isFile() || relative(folder, file.parentPath).split(sep).includes('import')) continue;
     const id = parse(file.name).name;
     const bytes = await readFile(join(file.parentPath, file.name));
     let text = kind === 'snapshots' ? segments.get(id) : bytes.toString('latin1');
