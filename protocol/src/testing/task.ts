@@ -10,10 +10,43 @@ import { instantMs } from '../core/dates.ts';
 import { encodeSqlPlan, type SignedPlan } from '../sql/encoding.ts';
 import type { JoinMember, JoinPlan } from '../sql/join/plan.ts';
 import { actorKey, digestOf, testKey } from './keys.ts';
+import { call, column, date, filter, planOf, scan, text } from './sql/sql.ts';
 import { nextTaskName } from './task-names.ts';
 import { chainIdOf } from '../governance/chain.ts';
 
 export type AdmitCommand = Extract<Command, { type: 'task.admit' }>;
+
+const [FIRST_DAY, END_DAY] = ['2017-10-04', '2018-01-02'];
+
+/** Counts the buyers of a product group in 90 days, by age. The three cells are those of `aCatalogue()`. */
+const buyersInSql = (group: string): Pick<TaskSpec, 'sql' | 'sqlPlan'> => {
+  const isInPeriod = call(
+    'and',
+    call('ge', column('purchase_day'), date(FIRST_DAY)),
+    call('lt', column('purchase_day'), date(END_DAY)),
+  );
+  const isCounted = call('and', call('eq', column('product_group'), text(group)), isInPeriod);
+  const plan = planOf(
+    [scan('age_group', 'product_group', 'purchase_day'), filter(0, isCounted)],
+    [{ value: column('age_group'), cells: ['under_45', '45_and_over', 'unknown'] }],
+  );
+  const sql = `SELECT age_group, count(DISTINCT subject) FROM retail.purchase
+WHERE product_group = '${group}' AND purchase_day >= '${FIRST_DAY}' AND purchase_day < '${END_DAY}' GROUP BY 1`;
+  return { sql, sqlPlan: encodeSqlPlan(plan) };
+};
+
+/** The same count as a `spec.query`. */
+const buyersAsQuery = (group: string): Partial<Query> => ({
+  domain: 'retail.purchase',
+  where: [
+    { attribute: 'product_group', in: [group] },
+    { attribute: 'purchase_day', from: FIRST_DAY, until: END_DAY },
+  ],
+  groupBy: 'age_group',
+});
+
+/** A spec that names one of these fields states its own question. */
+const QUESTION_FIELDS = ['sql', 'query', 'compute', 'train'];
 
 export class TaskBuilder {
   #name = nextTaskName();
@@ -22,17 +55,10 @@ export class TaskBuilder {
   #user: string | undefined;
   #expiry = '2026-01-10T00:00:00Z';
   #nonce: string | undefined;
+  #group = 'coffee';
   #spec: Record<string, unknown> = {
     class: 'query',
     usage: 'marketing',
-    query: {
-      domain: 'retail.purchase',
-      where: [
-        { attribute: 'product_group', in: ['coffee'] },
-        { attribute: 'purchase_day', from: '2017-10-04', until: '2018-01-02' },
-      ],
-      groupBy: 'age_group',
-    },
     privacy: { epsilon: '0.5', minimumResultCardinality: 20 },
     coordination: { quorum: 2 },
     maxFee: '10',
@@ -49,10 +75,12 @@ export class TaskBuilder {
   }
   /** Sets the product group that is counted. */
   query(group: string): this {
-    return this.asking({ where: [{ attribute: 'product_group', in: [group] }] });
+    this.#group = group;
+    return this;
   }
-  asking(query: Partial<Query>): this {
-    return this.with({ query: { ...(this.#spec['query'] as object), ...query } });
+  /** Asks by `spec.query` in place of SQL. `changes` replace fields of the default count. */
+  asking(changes: Partial<Query> = {}): this {
+    return this.with({ query: { ...buyersAsQuery(this.#group), ...(this.#spec['query'] as object), ...changes } });
   }
   sql(plan: SignedPlan): this {
     return this.with({ query: undefined, sql: 'SELECT', sqlPlan: encodeSqlPlan(plan) });
@@ -110,7 +138,9 @@ export class TaskBuilder {
     return digestOf(`uid ${this.#name}`).slice(0, 32);
   }
   spec(): TaskSpec {
-    return TaskSpec.parse({ submitter: actorKey(this.#submitter).address, ...this.#spec });
+    const hasQuestion = QUESTION_FIELDS.some((field) => field in this.#spec);
+    const question = hasQuestion ? {} : buyersInSql(this.#group);
+    return TaskSpec.parse({ submitter: actorKey(this.#submitter).address, ...question, ...this.#spec });
   }
   unsigned(): AdmitCommand {
     const user = this.#user ?? this.#submitter;
