@@ -165,12 +165,14 @@ export const vaultNew = defineCommand({
     const sizeBand = sizeBandOf(invocation, rules.policy);
     const actors = [...new Set(allowed.map((given) => submitterOf(invocation, given, members)))];
     const keyChanges = keyChangesOf(actors, members);
+    // An audience in SQL has the class compute. A submitter's own programs still need spec.programs.
+    const classes = offeredUsages.includes('marketing') ? ['query', 'compute', 'train'] : ['query', 'train'];
     const spec = {
       enterprise: enterpriseOf(invocation, namespace, members),
       domains: tables.map((table) => ({
         name: table,
         usages: offeredUsages,
-        classes: ['query', 'train'],
+        classes: [...classes],
         ...(disclosed.includes(table) && { disclosed: true }),
       })),
       actors,
