@@ -68,7 +68,7 @@ const settledOnChain = (world: World) => {
 
 test('H5: a Vault that withholds its inputs is not paid, all others are, and nobody is in debt', () => {
   const world = World.ready();
-  const { uid, charge } = world.runTo(world.submit(aTask().named('withheld')), 'awaiting_settlement');
+  const { uid, charge } = world.runTo(world.submit(aTask().asking().named('withheld')), 'awaiting_settlement');
   challenge(world, uid, { target: 'slice', vault: 'alder/shoppers' });
   replay(world, uid, 'alder/shoppers', 'InputsWithheld');
   world.settle();
@@ -90,12 +90,12 @@ test('P1, X4: a task of version 3 that pays 254 enterprises settles after the st
     ...few.map((vault) => registerCommand(world, anOffer(vault, { actors: accounts.slice(0, 2), revision: 1 }))),
   );
   world.fund('stranger', '100');
-  const wide = world.submit(aTask().epsilon('0.02').maxFee('1000'));
+  const wide = world.submit(aTask().asking().epsilon('0.02').maxFee('1000'));
   releaseAll(world, wide);
   world.time = world.task(wide).finalDeadline;
   world.observe();
   world.block({ type: 'tick' });
-  const small = world.runTo(world.submit(aTask().by('stranger').epsilon('0.02')), 'awaiting_settlement').uid;
+  const small = world.runTo(world.submit(aTask().asking().by('stranger').epsilon('0.02')), 'awaiting_settlement').uid;
   world.time += 60_000;
   expect(() => world.try({ type: 'settlement.batch', number: 1n })).toThrow('TooMany');
 
@@ -122,7 +122,7 @@ test('P1, X4: a task of version 3 that pays 254 enterprises settles after the st
 
 test("A4: contracts without any SYM settle a pilot's task, whose submitter never touched the chain", () => {
   const world = World.ready(aPilot());
-  const task = world.runTo(world.submit(aTask().epsilon('0.1').maxFee('0')), 'completed');
+  const task = world.runTo(world.submit(aTask().asking().epsilon('0.1').maxFee('0')), 'completed');
   const vm = vmContracts(devnet.chain, contractWithoutSym, accounts, BigInt(Math.ceil(Date.now() / 1000)));
   expect(vm.step({ kind: 'settle', votes, batch: decodeBatch(world.state.map.get(batchKey(1n))!) })).toBeUndefined();
   const leaf = bcsBytes(encodeSettlementLeaf(settlementLeafOf(task)));

@@ -18,7 +18,7 @@ import { checkDisclosed, discloseTo } from './disclosure.ts';
 import { generateSealKey, messageSecret, packSealed, seal } from './sealing.ts';
 
 const world = World.ready();
-const task = world.runTo(world.submit(aTask()), 'awaiting_settlement') as DispatchedTask;
+const task = world.runTo(world.submit(aTask().asking()), 'awaiting_settlement') as DispatchedTask;
 const { envelope, plan, parts } = task;
 const sum = parts.map(({ vault }) => openingOf(outputOf(task, vault))).reduce(addBlinded);
 const honest = plan.group.cells.map(({ label }, i) => ({ label, count: sum.numbers[i] ?? 0n }));

@@ -33,7 +33,11 @@ test('real enterprises answer a task of fake masters, although a slice dies', as
 
   world.fund('roastery', '100');
   world.observe();
-  const uid = world.submit(aTask().with({ resultKey: (await generateSealKey()).publicKey }));
+  const uid = world.submit(
+    aTask()
+      .asking()
+      .with({ resultKey: (await generateSealKey()).publicKey }),
+  );
   group.masters.changed();
   await Promise.race([fault.promise, group.until(() => world.task(uid).sealedResult !== undefined)]);
 

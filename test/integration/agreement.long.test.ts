@@ -33,6 +33,7 @@ afterAll(async () => {
 
 const submit = async (name: string): Promise<void> => {
   const { spec } = aTask()
+    .asking()
     .named(name)
     .epsilon('0.2') // so that the budget lasts for all tasks of this file
     .expiring(new Date(Date.now() + 3_600_000).toISOString())

@@ -124,7 +124,7 @@ test('a statement waits for both owners, is approved, and completes; so does one
 
 test('a Task from kubectl apply shows whom it awaits, goes on by itself, and verifies', async () => {
   const kubectl = await kubectlOf(system.kubeconfig);
-  const { resultKey: _, ...spec } = aTask().epsilon('0.1').quorum(3).spec();
+  const { resultKey: _, ...spec } = aTask().asking().epsilon('0.1').quorum(3).spec();
   const manifest = JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name: 'applied' }, spec });
   await writeFile(system.at('applied.yaml'), await system.command(['sign', '-f', '-'], manifest));
   await kubectl('apply', '-f', system.at('applied.yaml'));

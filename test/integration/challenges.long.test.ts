@@ -40,7 +40,7 @@ const plugin = async (...args: string[]): Promise<string> => {
   if (code !== 0) throw new Error(`${out}\n${err}`);
   return out;
 };
-const submit = async (name: string, task = aTask().usage('training').epsilon('0.1')): Promise<void> => {
+const submit = async (name: string, task = aTask().asking().usage('training').epsilon('0.1')): Promise<void> => {
   const { resultKey: _, ...spec } = task.spec();
   await writeFile(at('task.yaml'), JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name }, spec }));
   await until('the task is created', () => plugin('submit', '-f', at('task.yaml')), 30_000);

@@ -144,6 +144,7 @@ test('a result is a chart, a table, a CSV and a PNG, with the numbers of the com
   await system.submit(
     'mean-coffee',
     aTask()
+      .asking()
       .usage('analytics')
       .asking({ where, measures: [{ kind: 'mean', attribute: 'spend' }] }),
   );
@@ -163,7 +164,7 @@ test('a result is a chart, a table, a CSV and a PNG, with the numbers of the com
 test('M4, B7: a result without a Vault says so first everywhere, and its median has an interval that holds the truth', async () => {
   const where = [{ attribute: 'product_group', in: ['coffee'] }];
   const measures = [{ kind: 'quantile' as const, attribute: 'spend', rank: '0.5' }];
-  await system.submit('partial', aTask().usage('personal').asking({ where, measures, groupBy: undefined }));
+  await system.submit('partial', aTask().asking().usage('personal').asking({ where, measures, groupBy: undefined }));
   const warning = 'Incomplete: 2 of 3 Vaults answered. Missing: cedar/shoppers (does not offer this kind of task).';
   await openTask('partial');
   await expectText(card(/^Count, p50/), '95 %');
@@ -313,7 +314,7 @@ test('H1: a result is challenged from its page, and the page follows the review'
   });
   const ended = /Closed without a penalty|No bond was taken|Refused/;
   for (let attempt = 1; ; attempt++) {
-    await system.submit(`doubted-${attempt}`, aTask().epsilon('0.1'));
+    await system.submit(`doubted-${attempt}`, aTask().asking().epsilon('0.1'));
     await openTask(`doubted-${attempt}`);
     await activate(button('Challenge this result'));
     await page.getByLabel('Why do you doubt it?').fill(MARKUP);
@@ -339,7 +340,7 @@ describe("the owners' console", () => {
 
 test('a task that waits says for what, and until when', async () => {
   await system.stopVaults();
-  await system.submit('waits', aTask().epsilon('0.1'));
+  await system.submit('waits', aTask().asking().epsilon('0.1'));
   await openTask('waits');
   await expectText(card('Timeline'), /0 of 3 Vaults have answered.*Until .* at the latest/s);
   await expectUsable('waits');

@@ -89,7 +89,7 @@ beforeAll(async () => {
     await writeFile(at(`m${master}/durable.key`), masterKey(master).seed);
   }
   await writeFile(at('genesis.bin'), encodeGenesis(group.genesis));
-  const { resultKey: _, ...spec } = aTask().spec();
+  const { resultKey: _, ...spec } = aTask().asking().spec();
   await writeFile(
     at('task.yaml'),
     JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name: 'coffee' }, spec }),

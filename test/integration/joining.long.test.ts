@@ -146,7 +146,7 @@ test('N3: it answers the submitter with a result that verifies, and leaves', asy
   const store = await openStore(at('vault'), { vault: 'alder/shoppers' });
   await fill(store, [bought('h1')], [granted('h1')]);
   stops.push(() => store.close(), await serveEnterprise(group, store, anOffer(store.vault).domains, fault.reject));
-  const { resultKey: _, ...spec } = aTask().quorum(1).spec();
+  const { resultKey: _, ...spec } = aTask().asking().quorum(1).spec();
   await writeFile(
     at('task.yaml'),
     JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name: 'coffee' }, spec }),

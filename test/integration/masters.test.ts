@@ -71,9 +71,9 @@ describe('one query', () => {
       apiVersion: API_VERSION,
       kind: 'Task',
       metadata: { name: 'unsigned', namespace: 'roastery' },
-      spec: aTask().spec(),
+      spec: aTask().asking().spec(),
     });
-    await submit(aTask().named('coffee'));
+    await submit(aTask().asking().named('coffee'));
     await untilState('coffee', 'awaiting_settlement');
     const gone = await until('a primary', () => group.holder());
     await group.stopMaster(gone);
@@ -255,14 +255,14 @@ describe('who may call what (N5, N10)', () => {
 });
 
 test('T6: a refusal says why, and what to change', async () => {
-  await submit(aTask().named('dear').maxFee('500'));
+  await submit(aTask().asking().named('dear').maxFee('500'));
   const task = await untilState('dear', 'rejected');
   expect(task.status).toMatchObject({ reason: 'EscrowInsufficient' });
   expect(condition(task, 'Accepted')).toMatchObject({ status: 'False', reason: 'EscrowInsufficient' });
 });
 
 test('T7: an ended Task is deleted after its time, and its record stays', async () => {
-  const { metadata } = await submit(aTask().named('brief').maxFee('500').with({ ttlSecondsAfterFinished: 2 }));
+  const { metadata } = await submit(aTask().asking().named('brief').maxFee('500').with({ ttlSecondsAfterFinished: 2 }));
   await until('it is deleted', async () => ((await read('brief')) ? undefined : true));
   expect(group.masters[0]?.log.state().get('task', metadata.uid!)?.state).toBe('rejected');
 });
@@ -290,7 +290,7 @@ test('M4, B1: a Vault whose object is deleted is asked no more, and the task und
   };
   const { signal } = new AbortController();
   try {
-    await submit(aTask().named('bereft'));
+    await submit(aTask().asking().named('bereft'));
     await untilState('bereft', 'resolving');
     await deregisterDeletedVaults(agent, signal);
     expect((await read('bereft'))?.status?.state).toBe('resolving');
@@ -317,7 +317,7 @@ test('M4, B1: a Vault whose object is deleted is asked no more, and the task und
 test('T4: deleting the Task cancels it', async () => {
   await Promise.all(agents.map((a) => a.stop()));
   agents = [];
-  const task = await submit(aTask().named('gone'));
+  const task = await submit(aTask().asking().named('gone'));
   await untilState('gone', 'resolving');
   await group.admin.delete({ kind: scpKind('Task'), namespace: 'roastery', name: 'gone' });
   const uid = task.metadata.uid!;
@@ -332,7 +332,7 @@ test('T4: deleting the Task cancels it', async () => {
 });
 
 test('T5: a task that no Vault answers ends at its deadline', async () => {
-  await submit(aTask().named('unheard'));
+  await submit(aTask().asking().named('unheard'));
   await untilState('unheard', 'resolving');
   group.advance(group.genesis.policy.windows.answerMs + 1_000);
   expect((await untilState('unheard', 'rejected')).status).toMatchObject({

@@ -41,6 +41,7 @@ afterAll(async () => {
 
 const submit = async (name: string): Promise<void> => {
   const { spec } = aTask()
+    .asking()
     .named(name)
     .epsilon('0.2')
     .expiring(new Date(Date.now() + 3_600_000).toISOString())

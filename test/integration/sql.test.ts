@@ -177,7 +177,7 @@ fitScenario(() => system);
 test('H1, T8: a slice that lies by one is found, and the result is invalid', async () => {
   const plugin = (...args: string[]) => system.command(args);
   const challenge = (task: string) => plugin('challenge', `task/${task}`, '--reason', 'It looks wrong.');
-  await system.submit('lie-by-birch', aTask().usage('training').epsilon('0.1'));
+  await system.submit('lie-by-birch', aTask().asking().usage('training').epsilon('0.1'));
   expect(await challenge('lie-by-birch')).toMatch(
     /opened .*\nreviewing .*\nconfirmed +The replay of birch\/shoppers gives another .*\napproved +Enterprise birch loses 30% of its stake. The bond .*\npenalty_recorded /,
   );

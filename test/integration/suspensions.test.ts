@@ -48,7 +48,7 @@ afterEach(async () => {
 });
 afterAll(() => cleanup.disposeAsync());
 
-const submitted = (): string => vault.world.submit(aTask().named(`task-${++tasks}`));
+const submitted = (): string => vault.world.submit(aTask().asking().named(`task-${++tasks}`));
 const dispatched = (): Promise<string> => vault.dispatch(submitted());
 const pod = async (task: string, run: Run, options: Partial<SliceOptions> = {}): Promise<TestEnclave> => {
   const executor = realExecutor(run);

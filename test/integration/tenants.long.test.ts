@@ -45,7 +45,14 @@ const policyForRegister = async (type: 'Mutating' | 'Validating', spec: object) 
 
 const submit = (namespace: string, name: string, dryRun = false): Promise<TaskObject> => {
   const expiry = new Date(Date.now() + 3_600_000).toISOString();
-  const { spec } = aTask().named(name).in(namespace).epsilon('0.02').maxFee('0').expiring(expiry).signed(group.genesis);
+  const { spec } = aTask()
+    .asking()
+    .named(name)
+    .in(namespace)
+    .epsilon('0.02')
+    .maxFee('0')
+    .expiring(expiry)
+    .signed(group.genesis);
   const user = group.clusterAs(group.plane.user('roastery', ['system:masters']), 'kubectl');
   const task = { apiVersion: API_VERSION, kind: 'Task', metadata: { name, namespace }, spec };
   return user.create<TaskObject>(task, { dryRun });

@@ -104,7 +104,7 @@ const accountsOf = async (at: string): Promise<Record<string, Account>> => {
  */
 const wholeTask = async (vault: Survivor): Promise<void> => {
   const { world } = vault.masters;
-  const uid = world.submit(aTask());
+  const uid = world.submit(aTask().asking());
   while (world.task(uid).state === 'resolving') {
     await vault.ask({ what: 'settle', task: uid });
     if (world.task(uid).parts.find((p) => p.vault === OURS)!.state === 'reserved') world.answer(uid, OTHERS);
@@ -158,7 +158,7 @@ const wholeTask = async (vault: Survivor): Promise<void> => {
  */
 const cancelledTask = async (vault: Survivor): Promise<void> => {
   const { world } = vault.masters;
-  const uid = world.submit(aTask());
+  const uid = world.submit(aTask().asking());
   await vault.ask({ what: 'settle', task: uid });
   vault.answeredAt = vault.steps;
   world.answer(uid, OTHERS);

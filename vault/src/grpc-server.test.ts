@@ -39,7 +39,7 @@ beforeEach(async () => {
   const group = aGroup(store, tls.genesis);
   ({ masters } = group);
   server = await serveVault(tls, group.context, { onCall: (method, code) => calls.push(`${method} ${code}`) });
-  const uid = masters.world.submit(aTask().named('served'));
+  const uid = masters.world.submit(aTask().asking().named('served'));
   await new TaskFollower({ ...group.context, masters, log: silent }).reconcile(masters.world.task(uid));
   masters.world.answer(uid, OTHERS);
 });
@@ -50,7 +50,7 @@ afterEach(async () => {
   await remove();
   calls.length = 0;
 });
-const uid = aTask().named('served').uid;
+const uid = aTask().asking().named('served').uid;
 const clientOf = (name: 'alder' | 'birch'): GrpcClient<typeof VaultNode> => {
   const client = vaultClient(tls, server, name);
   clients.push(client);

@@ -63,7 +63,7 @@ const aVault = async (tls: Parties, subjects: readonly string[], consenting: rea
 /** A task from its answer to its release, asked for too early and twice. */
 const released = async ({ masters, follower, client }: Vault, cells: readonly bigint[]): Promise<object> => {
   const { world } = masters;
-  const uid = world.submit(aTask());
+  const uid = world.submit(aTask().asking());
   await follower.reconcile(world.task(uid));
   world.answer(uid, OTHERS);
   const enclave = await SliceEnclave.start(world.genesisDigest);
@@ -91,7 +91,7 @@ const released = async ({ masters, follower, client }: Vault, cells: readonly bi
 };
 const cancelled = async ({ masters, follower }: Vault): Promise<void> => {
   const { world } = masters;
-  const uid = world.submit(aTask().named('cancelled'));
+  const uid = world.submit(aTask().asking().named('cancelled'));
   await follower.reconcile(world.task(uid));
   world.block({ type: 'task.cancel', uid });
   world.followUp();

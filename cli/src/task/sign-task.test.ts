@@ -77,7 +77,7 @@ test('the masters accept it', async () => {
   world.time = NOW.getTime();
   world.observe();
   const { metadata, spec } = await signed();
-  const { uid } = aTask();
+  const { uid } = aTask().asking();
   world.block({ type: 'task.admit', uid, namespace: metadata.namespace!, name: metadata.name, spec, user: 'roastery' });
   expect(world.task(uid)).toMatchObject({ state: 'accepted' });
 });

@@ -46,7 +46,7 @@ export class TestGroup extends WorldGroup {
     const parties = await certify(alter(aGenesis()));
     const world = World.ready(parties.genesis);
     const resultKey = await generateSealKey();
-    const uid = world.submit(shape(aTask().with({ resultKey: resultKey.publicKey }), world));
+    const uid = world.submit(shape(aTask().asking().with({ resultKey: resultKey.publicKey }), world));
     world.runTo(uid, 'dispatched');
     const group = await new TestGroup(parties, world, uid, resultKey).serve();
     for (const { vault } of world.task(uid).parts)

@@ -55,7 +55,7 @@ export const aJoin = (): Partial<Plan> => ({
 export const JOIN_ROW_BYTES = 24;
 
 const world = World.ready();
-const dispatched = world.runTo(world.submit(aTask()), 'dispatched');
+const dispatched = world.runTo(world.submit(aTask().asking()), 'dispatched');
 
 /** At this epsilon, the noise on a count is 0. */
 export const aPlan = (changes: Partial<Plan> = {}): Plan => ({

@@ -55,7 +55,7 @@ test('B9: small shares add up to no Gaussian, and the bound of Kairouz, Liu and 
     expect(departure(variance)).toBeLessThanOrEqual(5 * Math.exp(-(Math.PI ** 2) * variance));
 });
 
-const plan = planOf(aTask(), 1, { honest: 100, whole: ['wary/vault'] });
+const plan = planOf(aTask().asking(), 1, { honest: 100, whole: ['wary/vault'] });
 
 test('B6, C5: a seed fixes the noise, and a Vault that does not share adds a hundred times the variance', () => {
   const noiseOf = (vault: string, seed: number) =>

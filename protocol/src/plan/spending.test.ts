@@ -22,9 +22,9 @@ import { aTask, type TaskBuilder } from '../testing/task.ts';
 
 const features = [{ name: 'visits', kind: 'count' as const, most: 5 }];
 test.each<[string, TaskBuilder, number, string]>([
-  ['a count', aTask(), 1, 'epsilon 1 at delta 0'],
-  ['a count', aTask(), 3, 'epsilon 3 at delta 0'],
-  ['a count', aTask(), 100, 'epsilon 100 at delta 0'],
+  ['a count', aTask().asking(), 1, 'epsilon 1 at delta 0'],
+  ['a count', aTask().asking(), 3, 'epsilon 3 at delta 0'],
+  ['a count', aTask().asking(), 100, 'epsilon 100 at delta 0'],
   [
     'a quantile',
     aTask().asking({ measures: [{ kind: 'quantile', attribute: 'spend', rank: '0.5' }] }),

@@ -36,14 +36,14 @@ WHERE product_group = '${group}' AND purchase_day >= '${FIRST_DAY}' AND purchase
 };
 
 /** The same count as a `spec.query`. */
-const buyersAsQuery = (group: string): Partial<Query> => ({
+const BUYERS_AS_QUERY: Partial<Query> = {
   domain: 'retail.purchase',
   where: [
-    { attribute: 'product_group', in: [group] },
+    { attribute: 'product_group', in: ['coffee'] },
     { attribute: 'purchase_day', from: FIRST_DAY, until: END_DAY },
   ],
   groupBy: 'age_group',
-});
+};
 
 /** A spec that names one of these fields states its own question. */
 const QUESTION_FIELDS = ['sql', 'query', 'compute', 'train'];
@@ -76,11 +76,11 @@ export class TaskBuilder {
   /** Sets the product group that is counted. */
   query(group: string): this {
     this.#group = group;
-    return this;
+    return this.#spec['query'] ? this.asking({ where: [{ attribute: 'product_group', in: [group] }] }) : this;
   }
   /** Asks by `spec.query` in place of SQL. `changes` replace fields of the default count. */
   asking(changes: Partial<Query> = {}): this {
-    return this.with({ query: { ...buyersAsQuery(this.#group), ...(this.#spec['query'] as object), ...changes } });
+    return this.with({ query: { ...BUYERS_AS_QUERY, ...(this.#spec['query'] as object), ...changes } });
   }
   sql(plan: SignedPlan): this {
     return this.with({ query: undefined, sql: 'SELECT', sqlPlan: encodeSqlPlan(plan) });

@@ -23,8 +23,8 @@ beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'scs-budget-'));
   writeFileSync(join(folder, 'genesis.bin'), encodeGenesis(genesis));
   const { kubectl } = installed;
-  world.runTo(world.submit(aTask()), 'verifying');
-  world.submit(aTask());
+  world.runTo(world.submit(aTask().asking()), 'verifying');
+  world.submit(aTask().asking());
   const { spec, status } = desiredObject(
     { genesis, state: world.state, leaf: () => undefined },
     'Domain',
@@ -71,7 +71,7 @@ test('as JSON', async () => {
 });
 test('K1: the price is the one that the masters charge', async () => {
   const other = World.ready(genesis);
-  const uid = other.submit(aTask());
+  const uid = other.submit(aTask().asking());
   other.runTo(uid, 'verifying');
   const sym = formatSym(other.task(uid).charge!);
   expect((await budget()).out).toContain(`price             ${sym} SYM if ${vaultNames.join(', ')} deliver`);

@@ -74,7 +74,7 @@ test(
   { timeout: TIME_LIMIT_MS },
   async () => {
     const world = World.ready();
-    const { charge = 0n } = world.runTo(world.submit(aTask()), 'completed');
+    const { charge = 0n } = world.runTo(world.submit(aTask().asking()), 'completed');
     const { contract, chainId } = chainOf(world.genesis);
     const keys = { publisher: testKey('publisher'), master: testKey('reward 0'), analyst: actorKey('roastery') };
     const { url, faucet } = await openNetwork();

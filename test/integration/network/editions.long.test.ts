@@ -104,6 +104,7 @@ const untilNote = (text: string): Promise<string> =>
 
 const submit = (name: string): Promise<TaskObject> => {
   const { spec } = aTask()
+    .asking()
     .named(name)
     .expiring(new Date(group.clock.now() + 3_600_000).toISOString())
     .signed(group.genesis);

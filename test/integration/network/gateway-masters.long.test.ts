@@ -49,7 +49,13 @@ test(
     const kubectl = group.clusterAs(group.plane.user('roastery', ['system:masters']), 'kubectl');
     const run = async (name: string, maxFee: bigint): Promise<TaskRecord> => {
       const expiry = new Date(Date.now() + 3_600_000).toISOString();
-      const { spec } = aTask().named(name).epsilon('0.01').maxFee(formatSym(maxFee)).expiring(expiry).signed(genesis);
+      const { spec } = aTask()
+        .asking()
+        .named(name)
+        .epsilon('0.01')
+        .maxFee(formatSym(maxFee))
+        .expiring(expiry)
+        .signed(genesis);
       const object: TaskObject & { apiVersion: string; kind: string } = {
         apiVersion: API_VERSION,
         kind: 'Task',

@@ -96,7 +96,7 @@ test('a slice that counts one too many costs what group policy has said', { time
         bondedBy(group.masters[0]!.log.state(), 'enterprise', actorKey(name).address) === parseSym(sym) || undefined,
     );
   const submit = async (name: string): Promise<void> => {
-    const { resultKey: _, ...spec } = aTask().usage('training').epsilon('0.1').spec();
+    const { resultKey: _, ...spec } = aTask().asking().usage('training').epsilon('0.1').spec();
     const task = {
       apiVersion: API_VERSION,
       kind: 'Task',

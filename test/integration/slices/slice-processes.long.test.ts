@@ -321,9 +321,9 @@ test('A2: a warm pod has several tasks, each with its own keys; only a module ge
   const pod = await warmPod(group, {});
   const module = computing(
     { program: { code: aModule('(nop)'), inputs: ['age_group'] }, output: { vector: { length: 1, bound: 5 } } },
-    aTask().named('module'),
+    aTask().asking().named('module'),
   );
-  const later = [aTask().named('second'), module, aTask().named('last')];
+  const later = [aTask().asking().named('second'), module, aTask().asking().named('last')];
   const tasks = [group.uid, ...later.map((task) => dispatch(group, task))];
   for (const task of tasks) await pod.release(task);
   expect((await pod.agent.serve({})).tasks).toMatchObject(tasks.map((task) => ({ task, code: '' })));
@@ -334,7 +334,7 @@ test('A2: a warm pod has several tasks, each with its own keys; only a module ge
 test('A2: where the enterprise asks for it, each task of a warm pod has processes of its own', async () => {
   await using group = await TestGroup.start(undefined, withSidecar);
   const pod = await warmPod(group, { SCS_FRESH_PROCESSES: 'true' });
-  const tasks = [group.uid, dispatch(group, aTask().named('second'))];
+  const tasks = [group.uid, dispatch(group, aTask().asking().named('second'))];
   for (const task of tasks) {
     await pod.release(task);
     expect(await pod.agent.serve({ task: 'aa-1' })).toMatchObject({ task, places: 1 });

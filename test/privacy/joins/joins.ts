@@ -24,7 +24,7 @@ export type JoinedRecords = readonly (readonly TestRecord[])[];
 
 export const certifiedPlan = (plan: JoinPlan, catalogue = joinCatalogue()): Plan => {
   const world = World.ready(aGenesis({ catalogue }));
-  const { rejection, plan: certified } = world.task(world.submit(joining(plan, aTask(), world)));
+  const { rejection, plan: certified } = world.task(world.submit(joining(plan, aTask().asking(), world)));
   if (!certified) throw new Error(`the join is refused: ${JSON.stringify(rejection)}`);
   return certified;
 };

@@ -137,6 +137,7 @@ export class Parties {
     if (escrow.balance - escrow.withdrawing < parseSym('40'))
       chain.try({ kind: 'deposit', who, amount: parseSym('60') });
     const task = aTask()
+      .asking()
       .named(`task-${this.policies.size}`)
       .by(name)
       .quorum(this.#one([1, 2]))

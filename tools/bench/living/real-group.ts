@@ -105,7 +105,7 @@ export const startRealGroup = async (store: VaultStore, folder: string): Promise
   const environment = { ...vault.environment, SCS_THREADS: String(THREADS) };
 
   const ask = async (): Promise<Asked> => {
-    const task = vault.world.submit(aTask());
+    const task = vault.world.submit(aTask().asking());
     await using pod = new PodOfProcesses({ ...vault, environment }, task, 'slice', programs).startExecutor();
     using usage = new PodUsage(pod.processes);
     const atStart = {

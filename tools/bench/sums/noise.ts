@@ -87,7 +87,7 @@ const planFor = ({ isSql, privacy }: Design, vaultCount: number, submitter?: str
   };
   const microRhoPerQuestion = vaultLimit(policy, 'marketing', vaultCount) / QUESTIONS;
   const epsilon = formatEpsilon(epsilonFor(Number(microRhoPerQuestion) / 1e6));
-  const question = isSql ? aTask().sql(planOf([scan('age_group')])) : aTask();
+  const question = isSql ? aTask().sql(planOf([scan('age_group')])) : aTask().asking();
   const task = question.epsilon(epsilon);
   const resolution = resolveTerms(task.spec(), catalogue, policy, 0);
   if (!resolution.ok) throw new Error(`the question is refused: ${resolution.rejection.code}`);

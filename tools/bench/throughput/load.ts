@@ -36,6 +36,7 @@ export const signedTasks = async (group: BenchGroup, count: number): Promise<Tas
   const expiry = new Date(Date.now() + 12 * 3_600_000).toISOString();
   return Array.from({ length: count }, (_, i) => {
     const task = aTask()
+      .asking()
       .named(`bench-${i}`)
       .epsilon(EPSILON)
       .maxFee(MAX_FEE)

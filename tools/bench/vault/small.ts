@@ -118,7 +118,7 @@ interface QuerySetup {
 /** Takes one query from the certified record to the stored output. */
 const timeQuery = async ({ store, context, follower, plans, timer }: QuerySetup, i: number): Promise<Timing> => {
   const { world } = context.masters;
-  const uid = world.submit(aTask().epsilon('0.01').named(`query-${i}`));
+  const uid = world.submit(aTask().asking().epsilon('0.01').named(`query-${i}`));
   // DuckDB's start is not timed, because a pod starts it while the Vault and the masters work.
   await plans.prepare();
   await timer.step('answer: reserve', () => follower.reconcile(world.task(uid)));

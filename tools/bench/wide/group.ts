@@ -86,7 +86,14 @@ const runTask = async (system: BenchSystem, name: string, quorum: number): Promi
   await submitterFolder(keysFolder, SUBMITTER, { publicKey: resultKey, seed });
 
   const expiry = new Date(Date.now() + HOUR_MS).toISOString();
-  const draft = aTask().named(name).epsilon(EPSILON).maxFee('2000').quorum(quorum).expiring(expiry).with({ resultKey });
+  const draft = aTask()
+    .asking()
+    .named(name)
+    .epsilon(EPSILON)
+    .maxFee('2000')
+    .quorum(quorum)
+    .expiring(expiry)
+    .with({ resultKey });
   const { namespace, spec } = draft.signed(system.group.genesis);
   const manifest = { apiVersion: API_VERSION, kind: 'Task', metadata: { name, namespace }, spec } as KubeObject;
 

@@ -68,16 +68,16 @@ const aVault = async (rule: Partial<SubmitterRule>) => {
 
 test('a share of the budget is used up, and returns with the budget', async () => {
   const { store, answerTo } = await aVault({ budgetPercent: 30 });
-  const first = aTask();
+  const first = aTask().asking();
   expect(await answerTo(first)).toBe('reserved');
   await store.commit(first.uid, 125_000n, undefined);
-  expect(await answerTo(aTask())).toMatch(/^ShareExhausted: /);
+  expect(await answerTo(aTask().asking())).toMatch(/^ShareExhausted: /);
   await store.replenish('marketing', 1);
-  expect(await answerTo(aTask())).toBe('reserved');
+  expect(await answerTo(aTask().asking())).toBe('reserved');
 });
 
 describe('with approved statements only', () => {
-  const coffee = () => aTask().query('coffee').epsilon('0.1');
+  const coffee = () => aTask().asking().query('coffee').epsilon('0.1');
 
   test('a statement waits once and for free, is approved, and is withdrawn', async () => {
     const { store, approvals, answerTo } = await aVault({ statements: 'approved' });
@@ -195,7 +195,7 @@ describe('with approved statements only', () => {
 
 test("an accepted key takes over the old one's requests", async () => {
   const { store, clock, answerTo } = await aVault({ statements: 'approved' });
-  await answerTo(aTask());
+  await answerTo(aTask().asking());
   const to = actorKey('stranger').address;
   const renewed = await Approvals.open(
     store,

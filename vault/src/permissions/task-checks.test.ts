@@ -41,7 +41,7 @@ const under = (manifest: object = {}, { genesis, genesisDigest } = world) => ({
 });
 const ruled = (rule: object) => under({ actors: [], rules: [{ actor: ROASTERY, ...rule }] });
 const NONCE = 'ab'.repeat(16);
-const query = world.task(world.submit(aTask().epsilon('0.1').nonce(NONCE)));
+const query = world.task(world.submit(aTask().asking().epsilon('0.1').nonce(NONCE)));
 const { plan: _plan, ...unresolved } = query;
 const withSpec = (spec: object, record = query): TaskRecord => ({ ...record, spec: { ...record.spec, ...spec } });
 const withPlan = (plan: object, record = query): TaskRecord => ({ ...record, plan: { ...record.plan!, ...plan } });
@@ -164,7 +164,7 @@ test.each([
 
 test.each([
   ['an unknown column', aTask().asking({ groupBy: 'unknown' })],
-  ['an unknown value', aTask().query('unknown')],
+  ['an unknown value', aTask().asking().query('unknown')],
 ])('S6: signed terms with %s have no plan, and no reads', (_, task) => {
   const { name, spec } = task.signed(world.genesis);
   const record = { ...query, name, spec };
@@ -176,7 +176,10 @@ test.each([
   [BIRCH, 'NoiseNotShared'],
 ])('B9: where only %s adds its whole noise, a Vault that shares none says %s', (vault, code) => {
   const sharing = World.ready(aGenesis({ policy: aPolicyWith({ vaultsPerPerson: 1, colludingEnterprises: 0 }) }));
-  const record = withPlan({ sharedNoise: { honest: 2, whole: [vault] } }, sharing.task(sharing.submit(aTask())));
+  const record = withPlan(
+    { sharedNoise: { honest: 2, whole: [vault] } },
+    sharing.task(sharing.submit(aTask().asking())),
+  );
   expect(taskRefusal(record, under({}, sharing))?.code).toBe(code);
 });
 
@@ -185,7 +188,7 @@ test.each([
   [{ colludingEnterprises: 0 }, 4, /counts on 4 honest Vaults/],
 ])('B9: under %j, noise that is shared among %i Vaults is too little', (privacy, honest, problem) => {
   const group = World.ready(aGenesis({ policy: aPolicyWith({ vaultsPerPerson: 1, ...privacy }) }));
-  const record = withPlan({ sharedNoise: { honest } }, group.task(group.submit(aTask())));
+  const record = withPlan({ sharedNoise: { honest } }, group.task(group.submit(aTask().asking())));
   expect(taskRefusal(record, under({}, group))).toEqual({
     code: 'PlanMismatch',
     message: expect.stringMatching(problem),

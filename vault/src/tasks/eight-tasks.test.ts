@@ -83,7 +83,7 @@ const released = async (uid: string, enclave: SliceEnclave): Promise<void> => {
 };
 const lived = async (fate: Fate, index: number): Promise<boolean> => {
   const { world } = masters;
-  const uid = world.submit(aTask().named(`task-${index}`));
+  const uid = world.submit(aTask().asking().named(`task-${index}`));
   await Promise.all([settle(uid), settle(uid)]);
   if (world.task(uid).state === 'resolving') world.answer(uid, OTHERS);
   const isOurs = world.task(uid).parts.some(({ vault, state }) => vault === OURS && state === 'reserved');

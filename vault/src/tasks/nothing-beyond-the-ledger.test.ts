@@ -61,7 +61,7 @@ afterEach(async () => {
 const world = () => masters.world;
 const settle = async (uid: string): Promise<void> =>
   new TaskFollower({ ...context, masters, log: silent }).reconcile(world().task(uid));
-const dispatched = async (task: TaskBuilder = aTask()): Promise<string> => {
+const dispatched = async (task: TaskBuilder = aTask().asking()): Promise<string> => {
   const uid = world().submit(task);
   if (world().task(uid).state === 'resolving') await settle(uid);
   if (world().task(uid).state === 'resolving') world().answer(uid, OTHERS);
@@ -124,8 +124,8 @@ test('B6: another snapshot never gets the noise of the one before: their differe
 
 test('B5: the same question, overlapping ones and one of a rare group each cost in full, until the budget is gone for all', async () => {
   const questions = [
-    aTask().query('coffee'),
-    aTask().query('coffee'),
+    aTask().asking().query('coffee'),
+    aTask().asking().query('coffee'),
     aTask().asking({ where: [{ attribute: 'product_group', in: ['coffee', 'tea'] }] }),
     aTask().asking({ where: [{ attribute: 'age_group', in: ['under_45'] }] }),
   ];
@@ -134,7 +134,7 @@ test('B5: the same question, overlapping ones and one of a rare group each cost 
     expect([await lostBy('ann'), await lostBy('bob')]).toEqual(Array(2).fill(ASK * BigInt(i + 1)));
   }
   expect(questions).toHaveLength(TASKS);
-  const uid = await dispatched(aTask());
+  const uid = await dispatched(aTask().asking());
   const ours = world()
     .task(uid)
     .parts.find(({ vault }) => vault === OURS);
@@ -143,7 +143,7 @@ test('B5: the same question, overlapping ones and one of a rare group each cost 
 });
 
 test('B4: who matches nothing, in a group that nobody is in, pays like everybody, and the answer has every cell', async () => {
-  const output = await answered(await dispatched(aTask().query('tea')), [0n, 0n, 0n]);
+  const output = await answered(await dispatched(aTask().asking().query('tea')), [0n, 0n, 0n]);
   expect(output.cells).toHaveLength(3);
   expect([await lostBy('ann'), await lostBy('bob')]).toEqual([ASK, ASK]);
 });

@@ -80,7 +80,7 @@ const charged = async (): Promise<unknown> =>
 
 const answered = async (forged: Lie, manifest: VaultSpec): Promise<unknown> => {
   const { world } = masters;
-  const uid = world.submit(aTask());
+  const uid = world.submit(aTask().asking());
   const said: unknown[] = [];
   const submit: ReleaseContext['masters']['submit'] = (command) => {
     if (command.type === 'vault.answer') said.push(command.statement.answer);
@@ -195,7 +195,7 @@ test.each([
 });
 
 test('B1: a Vault lets a subject lose no more than the part that the masters certified with the task', async () => {
-  const { microRho } = masters.world.task(masters.world.submit(aTask())).plan!;
+  const { microRho } = masters.world.task(masters.world.submit(aTask().asking())).plan!;
   expect(await answered((record) => ({ ...record, vaultPart: microRho - 1n }), manifestOf())).toMatchObject([
     { code: 'BudgetExhausted' },
   ]);
@@ -207,7 +207,7 @@ test('B1: a Vault lets a subject lose no more than the part that the masters cer
 /** Reserved, dispatched, its enclave certified. */
 const opening = async (): Promise<{ readonly uid: string; readonly enclave: SliceEnclave }> => {
   const { world } = masters;
-  const uid = world.submit(aTask());
+  const uid = world.submit(aTask().asking());
   await new TaskFollower({ ...context, masters, log: silent }).reconcile(world.task(uid));
   world.answer(uid, OTHERS);
   const enclave = await SliceEnclave.start(world.genesisDigest);
@@ -247,7 +247,7 @@ test.each([
     const { uid, enclave } = await opening();
     const { genesis } = masters.world;
     const { name, epoch, envelope } = masters.world.task(uid);
-    const { spec } = other(aTask().named(name)).signed(genesis);
+    const { spec } = other(aTask().asking().named(name)).signed(genesis);
     const resolution = resolveQuery(termsOf(spec), genesis.catalogue, genesis.policy, epoch);
     if (!resolution.ok) throw new Error(resolution.rejection.code);
     const { plan } = resolution.value;

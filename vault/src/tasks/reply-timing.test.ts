@@ -45,7 +45,7 @@ const leftAfter = async (tookMs: number): Promise<readonly number[]> => {
   const { masters, context } = aGroup(store);
   const { world } = masters;
   const paced = { ...context, masters, pace: new ReplyDelay(clock), log: silent };
-  const uid = world.submit(aTask().named(`took-${tookMs}`));
+  const uid = world.submit(aTask().asking().named(`took-${tookMs}`));
   masters.before = (call) => {
     if (call.startsWith('submit')) left.push(now);
   };

@@ -33,7 +33,7 @@ beforeEach(async () => {
 
 const world = () => masters.world;
 /** Admitted and resolved; our Vault and the others have answered: dispatched. */
-const dispatched = async (task: TaskBuilder = aTask()): Promise<string> => {
+const dispatched = async (task: TaskBuilder = aTask().asking()): Promise<string> => {
   const uid = world().submit(task);
   await follower.reconcile(world().task(uid));
   if (world().task(uid).state === 'resolving') world().answer(uid, OTHERS);
@@ -96,7 +96,7 @@ test('A5: in a wide task the Vault needs only its own part, and its release brin
   ({ masters, context } = aGroup(store, withPlaces(genesisFor(12), 9)));
   const more = [1, 2, 3, 4, 5, 6].map((i) => `birch/more-${i}`);
   world().block(...more.map((vault) => registerCommand(world(), anOffer(vault))));
-  const uid = world().submit(aTask().maxFee('50'));
+  const uid = world().submit(aTask().asking().maxFee('50'));
   await new TaskFollower({ ...context, masters, log: silent }).reconcile((await certifiedTask(masters, uid))!);
   world().answer(uid);
   const enclave = await enclaveFor(uid);
@@ -254,7 +254,7 @@ if (LONG_RUN)
       const following = new TaskFollower({ ...group.context, masters: group.masters, log: silent });
       const answers: unknown[] = [];
       for (let i = 0; i < 5; i++) {
-        const uid = group.masters.world.submit(aTask().named(`side-channel-${i}`));
+        const uid = group.masters.world.submit(aTask().asking().named(`side-channel-${i}`));
         if (group.masters.world.task(uid).state === 'resolving')
           await following.reconcile(group.masters.world.task(uid));
         const { state, parts, rejection } = group.masters.world.task(uid);
@@ -273,7 +273,7 @@ if (LONG_RUN)
 test('the follower answers what it hears, and ends when told', async () => {
   const stop = new AbortController();
   const running = new TaskFollower({ ...context, masters, log: silent, sweepMs: 10 }).run(stop.signal);
-  const uid = world().submit(aTask());
+  const uid = world().submit(aTask().asking());
   masters.changed();
   await expect.poll(() => part(uid).state).toBe('reserved');
   world().block({ type: 'task.cancel', uid });
@@ -285,7 +285,7 @@ test('the follower answers what it hears, and ends when told', async () => {
 });
 
 test('restart: an answer and a receipt that were not sent are sent', async () => {
-  const uid = world().submit(aTask());
+  const uid = world().submit(aTask().asking());
   masters.before = (call) => {
     if (call === 'submit vault.answer') throw new MastersUnavailable(call, undefined);
   };

@@ -64,7 +64,7 @@ const aLog = (store: VaultStore, vaults = 3) => {
 test('a text with a line separator of Unicode stays in one printed line', async () => {
   const { store } = await aStore({ vault: OURS });
   const { ask, lines } = aLog(store);
-  await ask(aTask().query('coffee'));
+  await ask(aTask().asking().query('coffee'));
   const sql = 'SELECT 1 -- a\u2028b\u2029c';
   const uses: Pick<UseLog, 'read'> = {
     read: async () => ({ lines: (await lines()).map((use) => ({ ...use, sql })), hasMore: false }),
@@ -80,7 +80,7 @@ test('a text with a line separator of Unicode stays in one printed line', async 
 test('a line follows its task to the end, and any change of it fails the check', async () => {
   const { store } = await aStore({ vault: OURS });
   const { world, ask, lines, problemOf } = aLog(store);
-  const uid = await ask(aTask().query('coffee'));
+  const uid = await ask(aTask().asking().query('coffee'));
   world.runTo(uid, 'verifying');
   const [open] = await lines();
   expect([open?.outcome, open?.isFinal, open?.earnings]).toEqual(['answered', false, undefined]);
@@ -112,11 +112,11 @@ test('a line follows its task to the end, and any change of it fails the check',
 test('refused, failed and wide tasks and programs are found by filters, and verify without the masters', async () => {
   const { store } = await aStore({ vault: OURS });
   const { world, masters, uses, ask, lines, problemOf } = aLog(store, 9);
-  const wide = await ask(aTask());
+  const wide = await ask(aTask().asking());
   world.runTo(wide, 'completed');
   const module = await ask(computing({ program, output: { vector: { length: 1, bound: 4 } } }));
   world.refuse(module, OURS, 'ProgramNotAllowed');
-  const silent = await ask(aTask().epsilon('0.1'));
+  const silent = await ask(aTask().asking().epsilon('0.1'));
   for (let i = 0; i < 10 && world.task(silent).state === 'resolving'; i++) world.advance(600_000);
   await uses.catchUp();
   masters.before = () => {
@@ -148,7 +148,7 @@ test('B8: an empty volume gets the lines and their proofs back from the journal'
   await mkdir(join(folder, 'copy'));
   const journalCopy = () => new FolderCopy(join(folder, 'copy'), new EntrySeal('11'.repeat(32), OURS));
   const { world, ask, lines } = aLog((await aStore({ vault: OURS, journalCopy })).store);
-  world.runTo(await ask(aTask()), 'completed');
+  world.runTo(await ask(aTask().asking()), 'completed');
   const before = await lines({ verify: 'journal' });
   const restored = aLog((await aStore({ vault: OURS, journalCopy })).store);
   expect(before).toHaveLength(1);
@@ -159,7 +159,7 @@ test.each([3, 9])('tasks over %i Vaults that ended while this one was down get t
   const { world, uses, lines, problemOf } = aLog((await aStore({ vault: OURS })).store, vaults);
   const miss = (quorum: number): string => {
     world.observe();
-    const uid = world.submit(aTask().quorum(quorum).maxFee('500'));
+    const uid = world.submit(aTask().asking().quorum(quorum).maxFee('500'));
     world.answer(uid, world.vaultsIn(uid, 'asked').slice(1));
     world.advance(world.task(uid).deadline - world.time);
     return uid;
@@ -180,7 +180,7 @@ test('the follower leaves a trace of what it refuses and of what it reserves', a
   const uses = new UseLog({ ...context, log });
   for (const manifest of [context.manifest, manifestOf({ actors: [] })]) {
     masters.world.advance(1000);
-    const record = masters.world.task(masters.world.submit(aTask()));
+    const record = masters.world.task(masters.world.submit(aTask().asking()));
     await new TaskFollower({ ...context, manifest, uses, log }).reconcile(record);
   }
   expect((await uses.read({})).lines).toMatchObject([

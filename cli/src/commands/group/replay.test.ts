@@ -18,7 +18,7 @@ describe('X1: replay', () => {
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), 'scs-replay-'));
     writeFileSync(join(folder, 'genesis.bin'), encodeGenesis(world.genesis));
-    world.runTo(world.submit(aTask()), 'completed');
+    world.runTo(world.submit(aTask().asking()), 'completed');
     log = logOf(world);
   });
   afterAll(() => rmSync(folder, { recursive: true }));

@@ -120,7 +120,7 @@ const send = async ({ path = '/api/session', method = 'POST', body = '{}', heade
 };
 const ask = async (name: string, input: unknown = {}) =>
   JSON.parse((await send({ path: `/api/${name}`, body: JSON.stringify(input) })).body);
-const question = (task = aTask()) => ({ namespace: 'retail', name: '', maxFee: '', spec: task.spec() });
+const question = (task = aTask().asking()) => ({ namespace: 'retail', name: '', maxFee: '', spec: task.spec() });
 
 test.each<[string, Sent, string]>([
   ['no token', { headers: { authorization: '' } }, 'TokenRefused'],
@@ -175,7 +175,7 @@ test('whatever a field holds, the answer is a value or a problem', async () => {
     const body = JSON.stringify({
       ...question(),
       maxFee,
-      spec: { ...aTask().spec(), privacy: { epsilon, minimumResultCardinality: 10 } },
+      spec: { ...aTask().asking().spec(), privacy: { epsilon, minimumResultCardinality: 10 } },
     });
     expect((await send({ path: '/api/preview', body })).status).toBe(200);
   });
@@ -184,7 +184,7 @@ test('whatever a field holds, the answer is a value or a problem', async () => {
 
 test('a name follows from the question and not from the fee; another question never passes for the first', async () => {
   const nameOf = async (asked: object) => (await ask('preview', asked)).value.question.name;
-  const other = question(aTask().epsilon('0.1'));
+  const other = question(aTask().asking().epsilon('0.1'));
   expect(await nameOf({ ...question(), maxFee: '99' })).toBe(await nameOf(question()));
   expect(await nameOf(other)).not.toBe(await nameOf(question()));
   const submit = (asked: object) => ask('submit', { ...asked, name: 'mine', maxFee: '9' });

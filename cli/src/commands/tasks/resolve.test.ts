@@ -21,7 +21,7 @@ const resolved = (builder: TaskBuilder, bands?: readonly number[]) => resolveTas
 
 test('plan and price are those of the masters', () => {
   const group = world();
-  const builder = aTask();
+  const builder = aTask().asking();
   const record = group.task(group.submit(builder));
   const beforehand = resolved(
     builder,
@@ -33,14 +33,14 @@ test('plan and price are those of the masters', () => {
   expect(beforehand.quotes[0]!.amount).toBe(group.runTo(record.uid, 'dispatched').quote);
 });
 test('without size bands: from the fewest and smallest to the most and largest', () => {
-  expect(resolved(aTask()).quotes).toEqual([
+  expect(resolved(aTask().asking()).quotes).toEqual([
     { over: '2 Vaults of the smallest size band', amount: 420_000_000n },
     { over: '3 Vaults of the largest size band', amount: 750_000_000n },
   ]);
 });
 test('B9: without a cluster, the loss holds also if the Vaults share their noise', () => {
   const genesis = aGenesis({ policy: aPolicyWith({ vaultsPerPerson: 2, colludingEnterprises: 1 }) });
-  const over = (bands: number[]) => resolveTask(aTask().epsilon('0.1').spec(), genesis, bands);
+  const over = (bands: number[]) => resolveTask(aTask().asking().epsilon('0.1').spec(), genesis, bands);
   expect(over([0, 0, 0]).expected.privacyLoss).toMatchObject({ epsilon: '0.2', delta: 0 });
   const sharing = over([0, 0, 0, 0]);
   expect(sharing.expected.privacyLoss).toEqual({ ...LOSS_AT_DELTA_6[0.01], upToVaults: 2 });
@@ -75,7 +75,7 @@ test('S7: a deprecated attribute is a warning', () => {
   const catalogue = aCatalogue();
   const attribute = catalogue.queryAttributes.find((a) => a.name === 'age_group')!;
   Object.assign(attribute, { state: 'deprecated' });
-  expect(resolveTask(aTask().spec(), aGenesis({ catalogue }), undefined).warnings).toEqual([
+  expect(resolveTask(aTask().asking().spec(), aGenesis({ catalogue }), undefined).warnings).toEqual([
     noteOf('attribute-deprecated', 'Attribute age_group is deprecated.'),
   ]);
 });
@@ -83,42 +83,42 @@ test('S7: a deprecated attribute is a warning', () => {
 test('B7: what all tasks together may tell of a subject, once, at the delta of the policy', () => {
   const policy = aPolicy();
   const withDelta = { ...policy, privacy: { ...policy.privacy, deltaExponent: 6 } };
-  const told = resolveTask(aTask().spec(), aGenesis({ policy: withDelta }), undefined);
+  const told = resolveTask(aTask().asking().spec(), aGenesis({ policy: withDelta }), undefined);
   const { microRho, epsilon } = told.limit;
   expect(microRho).toBe(policy.privacy.subjectLimitMicroRho.marketing);
   expect(epsilon).toBe(LOSS_AT_DELTA_6[1.5].epsilon);
   expect(resolvedLines(told).join('\n')).toMatch(/limit +epsilon 9\.85 at delta 10\^-6 a subject until replenishment/);
-  expect(resolved(aTask()).limit).toEqual({ microRho });
+  expect(resolved(aTask().asking()).limit).toEqual({ microRho });
 });
 
 test('B2: how often budgets come back', () => {
   const policy = aPolicy();
   const privacy = { ...policy.privacy, replenishEpochs: 2 };
   const told = resolveTask(
-    aTask().spec(),
+    aTask().asking().spec(),
     aGenesis({ policy: { ...policy, privacy, epoch: { lengthMs: 600_000 } } }),
     undefined,
   );
   expect(resolvedLines(told)).toContain('budget            what is spent comes back every 2 epochs of 10 min');
-  expect(resolvedLines(resolved(aTask()))).toContain(
+  expect(resolvedLines(resolved(aTask().asking()))).toContain(
     'budget            what is spent comes back only when two masters approve it',
   );
 });
 
 describe('says what the masters would say', () => {
   test.each<[string, TaskBuilder]>([
-    ['ClassNotSupported', aTask().with({ class: 'parse' })],
-    ['SpecInvalid', aTask().epsilon('0')],
-    ['EpsilonAboveMaximum', aTask().epsilon('1.5').maxFee('20')],
+    ['ClassNotSupported', aTask().asking().with({ class: 'parse' })],
+    ['SpecInvalid', aTask().asking().epsilon('0')],
+    ['EpsilonAboveMaximum', aTask().asking().epsilon('1.5').maxFee('20')],
     ['UnknownDomain', aTask().asking({ domain: 'retail.purchases' })],
     ['UnknownAttribute', aTask().asking({ groupBy: 'age_groop' })],
-    ['UnknownBucket', aTask().query('cofee')],
+    ['UnknownBucket', aTask().asking().query('cofee')],
     [
       'GranularityExceeded',
       aTask().asking({ where: [{ attribute: 'purchase_day', from: '2017-12-24', until: '2017-12-25' }] }),
     ],
     ['NotGroupable', aTask().asking({ groupBy: 'product_group' })],
-    ['FeeAboveMaximum', aTask().maxFee('1')],
+    ['FeeAboveMaximum', aTask().asking().maxFee('1')],
   ])('%s', (code, builder) => {
     const group = world();
     const { rejection } = group.task(group.submit(builder));
@@ -126,9 +126,11 @@ describe('says what the masters would say', () => {
     expect(() => resolved(builder, [1, 1, 1])).toThrow(expect.objectContaining({ code }));
   });
   test('fewer Vaults than the quorum', () =>
-    expect(() => resolved(aTask().quorum(3), [0, 0])).toThrow(expect.objectContaining({ code: 'QuorumUnreachable' })));
+    expect(() => resolved(aTask().asking().quorum(3), [0, 0])).toThrow(
+      expect.objectContaining({ code: 'QuorumUnreachable' }),
+    ));
   test('a size band without a price', () => {
-    expect(() => resolved(aTask(), [0, 9])).toThrow('Size band 9 has no price; the policy has bands 0 to 3.');
+    expect(() => resolved(aTask().asking(), [0, 9])).toThrow('Size band 9 has no price; the policy has bands 0 to 3.');
     expect(aPolicy().fees.query.perSizeBand).toHaveLength(4);
   });
 });

@@ -14,7 +14,7 @@ import { NOW, symphony, type RunOptions } from '../../testing/cli.ts';
 const folder = mkdtempSync(join(tmpdir(), 'scs-status-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const task = (name: string, state: TaskState, minutes: number, spec: TaskSpec = aTask().spec()): Task => ({
+const task = (name: string, state: TaskState, minutes: number, spec: TaskSpec = aTask().asking().spec()): Task => ({
   apiVersion: API_VERSION,
   kind: 'Task',
   metadata: { name, namespace: 'retail', uid: Buffer.from(name).toString('hex') },

@@ -60,7 +60,9 @@ const scs = async (input: string, args: readonly string[], cluster: Cluster = {}
     if (path.endsWith('/policyversions')) return { body: { items: [] } };
     const metadata = { name: 'coffee-by-age', namespace: 'roastery' };
     if (path.endsWith('/tasks/coffee-by-age') && taken)
-      return { body: { apiVersion: API_VERSION, kind: 'Task', metadata, spec: aTask().spec(), status: taken } };
+      return {
+        body: { apiVersion: API_VERSION, kind: 'Task', metadata, spec: aTask().asking().spec(), status: taken },
+      };
     if (path.endsWith('/selfsubjectreviews'))
       return { status: 201, body: { status: { userInfo: { username: 'roastery' } } } };
     return path.endsWith('/namespaces/roastery/tasks') ? (created ?? { status: 201, body: body as object }) : undefined;
@@ -86,7 +88,7 @@ test('a module that the slices would refuse is not submitted', async () => {
   const program = { file: join(folder, 'endless.wasm'), inputs: ['product_group'] };
   writeFileSync(program.file, aModule('(loop (br 0))'));
   const compute = { domain: 'retail.purchase', program, output: { vector: { length: 1, bound: 1 } } };
-  const spec = aTask().spec();
+  const spec = aTask().asking().spec();
   const task = {
     apiVersion: API_VERSION,
     kind: 'Task',

@@ -116,7 +116,9 @@ test('features of different sizes: the small one is announced as noise, marked, 
     { name: 'records', kind: 'count' as const, most: 365 },
     { name: 'spent', kind: 'sum' as const, attribute: 'spend', most: 10_000 },
   ];
-  const { plan: small, warnings } = resolved(computing({ features, output: { vector: {} } }, aTask().epsilon('0.1')));
+  const { plan: small, warnings } = resolved(
+    computing({ features, output: { vector: {} } }, aTask().asking().epsilon('0.1')),
+  );
   expect(textsOf(warnings)).toContainEqual(
     expect.stringMatching(/^Noise will drown records, .* The noise follows spent, .* a task of its own\.$/),
   );
@@ -144,7 +146,7 @@ test.each([
     ['Noise will drown each count, unless far more than 497 subjects stand behind the number. Raise epsilon.'],
   ],
 ])('at epsilon %s, resolve expects %s on a count', (epsilon, figure, warnings) =>
-  expect(resolved(aTask().epsilon(epsilon))).toMatchObject({
+  expect(resolved(aTask().asking().epsilon(epsilon))).toMatchObject({
     expected: { errors: [{ figure }] },
     warnings: warnings.map((text: unknown) => ({ text })),
   }),

@@ -7,11 +7,11 @@ import { failureOf, stub } from '../testing/stubs.ts';
 import { resolvedJson, resolvedLines, resolveTask, withAvailability } from './resolve-task.ts';
 
 const genesis = aGenesis({ catalogue: aCatalogueOfNumbers() });
-const resolved = resolveTask(aTask().spec(), genesis, undefined);
+const resolved = resolveTask(aTask().asking().spec(), genesis, undefined);
 const linesWith = (change: object) => withBars(resolvedLines({ ...resolved, ...change }));
 const under = (privacy: object) =>
   resolveTask(
-    aTask().spec(),
+    aTask().asking().spec(),
     { ...genesis, policy: { ...genesis.policy, privacy: { ...genesis.policy.privacy, ...privacy } } },
     [1, 2],
   );
@@ -19,11 +19,11 @@ const inPlan = (change: object) => ({ plan: { ...resolved.plan, ...change } });
 const where = (...predicates: object[]) => inPlan({ where: [predicates.map((one) => ({ column: 'c', ...one }))] });
 
 test.each<[TaskBuilder, number[] | undefined, string]>([
-  [aTask().epsilon('1').maxFee('99'), [3, 3], 'none'],
-  [aTask().epsilon('1.000001'), undefined, 'EpsilonAboveMaximum'],
-  [aTask().maxFee('1'), undefined, 'FeeAboveMaximum'],
-  [aTask(), [0, 4], 'SizeBandUnknown: Size band 4 has no price; the policy has bands 0 to 3'],
-  [aTask(), [0], 'QuorumUnreachable'],
+  [aTask().asking().epsilon('1').maxFee('99'), [3, 3], 'none'],
+  [aTask().asking().epsilon('1.000001'), undefined, 'EpsilonAboveMaximum'],
+  [aTask().asking().maxFee('1'), undefined, 'FeeAboveMaximum'],
+  [aTask().asking(), [0, 4], 'SizeBandUnknown: Size band 4 has no price; the policy has bands 0 to 3'],
+  [aTask().asking(), [0], 'QuorumUnreachable'],
   [aTask().asking({ groupBy: 'x' }), undefined, 'UnknownAttribute'],
 ])("the masters' refusal is foreseen (%#)", async (task, bands, failure) =>
   expect(await failureOf(() => resolveTask(task.spec(), genesis, bands))).toContain(failure),

@@ -215,13 +215,13 @@ export const settledTask = async (options: SettleOptions = {}): Promise<SettledT
   const { name = 'coffee-by-age', resultKey = newResultKey(), admit, land, alter = (result) => result } = options;
   const world = startedWorld(options);
   const [own] = options.attributes ?? [];
-  const plain = aTask().named(name).with({ resultKey: resultKey.publicKey });
+  const plain = aTask().asking().named(name).with({ resultKey: resultKey.publicKey });
   const built = own ? plain.asking({ groupBy: ownName(vaultNames[0]!, own.name) }).quorum(1) : plain;
   const uid = work(world, admit ?? built);
   if (options.dropped)
     world.block(reportCommand(world, world.task(uid), { kind: 'drop', code: 'OutputMisfit', vaults: options.dropped }));
   const tomorrow = new Date(world.time + 86_400_000).toISOString();
-  const other = work(world, aTask().named(`${name}-other`).expiring(tomorrow));
+  const other = work(world, aTask().asking().named(`${name}-other`).expiring(tomorrow));
   const result = proven(world.task(uid), alter(resultOf(world.task(uid))));
   const blob = await sealed(result, resultKey.publicKey);
   const evidence = aggregateCommand(world, world.task(uid), world.aggregator(uid).address, blob);

@@ -195,7 +195,7 @@ describe('H5: a standstill of the masters slashes nobody', () => {
   test('X4: in a review that began under version 3', () => {
     const world = aWorld(3);
     approveVersion(world, 11);
-    const uid = verified(world, 'under-way');
+    const uid = verified(world, 'under-way', aTask().asking());
     const id = challenge(world, uid, SLICE);
     world.advance(PERIOD + 5000);
     closeEpoch(world);

@@ -72,6 +72,7 @@ const walk = (seed: number): World => {
       go(
         world.submit(
           aTask()
+            .asking()
             .named(`query-${world.height}`)
             .usage('training')
             .epsilon('0.1')

@@ -20,9 +20,9 @@ const COMPLETE = { kind: 'complete' } as const;
 const dropping = (code: DropCode, ...vaults: string[]): SetReport['finding'] => ({ kind: 'drop', code, vaults });
 
 /** All three have released, and the aggregator is there. */
-const summing = (quorum = 2, genesis = aGenesis()) => {
+const summing = (quorum = 2, genesis = aGenesis(), asked = aTask()) => {
   const world = World.ready(genesis);
-  const uid = world.submit(aTask().quorum(quorum));
+  const uid = world.submit(asked.quorum(quorum));
   world.answer(uid);
   world.aggregatorReady(uid);
   world.ready(uid);
@@ -181,7 +181,7 @@ describe('M2, M3: the masters check the proof that an attested aggregator has si
     });
   });
   test('X4: a task of the second version has no set and takes no proof, also after the step up', () => {
-    const old = summing(2, aGenesis({ protocolVersion: 2 }));
+    const old = summing(2, aGenesis({ protocolVersion: 2 }), aTask().asking());
     stepUp(old.world);
     expect([old.task().masked, old.task().maskSet]).toEqual([undefined, undefined]);
     expect(old.world.propose(signedWith(old, proof), old.evidence())).toEqual(['EvidenceInvalid']);

@@ -206,7 +206,12 @@ describe('X4: under version 3', () => {
   test('a task that waits at the step up goes on waiting, and completes', () => {
     const world = third();
     world.advance(world.genesis.policy.epoch.lengthMs - 10_000);
-    const uid = dispatched(world, patient().expiring(new Date(world.time + maxTaskMs).toISOString()));
+    const uid = dispatched(
+      world,
+      patient()
+        .asking()
+        .expiring(new Date(world.time + maxTaskMs).toISOString()),
+    );
     moveToVersion(world, 11);
     world.advance(2 * executionMs);
     expect(world.runTo(uid, 'completed').state).toBe('completed');

@@ -260,7 +260,7 @@ test.each([3, 10, 11])(
       world.block({ type: 'version.announce', statement, signature });
     }
     expect(problem(world, { ...upgrade, retire: [MEASUREMENT, NEXT_IMAGE] })).toContain("can't be retired");
-    const running = world.submit(aTask());
+    const running = world.submit(aTask().asking());
     accept(world, upgrade, 'upgrade');
     expect(recordOf(world, 'upgrade').difference.at(-1)).toBe(`protocol version: ${present} -> ${protocol}`);
     closeEpoch(world);

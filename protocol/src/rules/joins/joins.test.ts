@@ -43,7 +43,7 @@ test('J1, J5: a join charges each Vault in its own domain, and settles at the pr
 });
 
 describe('a join that may not run is rejected before it costs anything', () => {
-  const query = aTask().spec().query;
+  const query = aTask().asking().spec().query;
   const tasks: [string, TaskBuilder, RegExp][] = [
     ['J1: a smaller quorum', aJoin().quorum(2), /^SpecInvalid.*quorum must be 3/],
     ['J1: a Vault twice', aJoin([ALDER, BIRCH, BIRCH]), /^SpecInvalid.*birch\/shoppers twice/],

@@ -45,7 +45,7 @@ describe.each(FROZEN_VERSIONS)('X4: a group of version %i', (protocolVersion) =>
 
   test('finishes and settles the Tasks of every stage after the vote, and answers a new one', () => {
     const world = World.ready(aGenesis({ protocolVersion }));
-    const submit = (name: string): string => world.submit(aTask().named(name).epsilon('0.2'));
+    const submit = (name: string): string => world.submit(aTask().asking().named(name).epsilon('0.2'));
     const batched = submit('batched');
     world.runTo(batched, 'awaiting_settlement');
     world.advance(20_000);

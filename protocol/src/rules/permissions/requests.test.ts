@@ -68,17 +68,21 @@ test("a submitter's note foretells the limits of a parameter, from the first dig
 });
 
 test('a Task without a plan needs the same terms', () => {
-  const questions = ['tea', 'coffee'].map((group) => questionOf(aTask().query(group).spec(), ALDER));
+  const questions = ['tea', 'coffee'].map((group) => questionOf(aTask().asking().query(group).spec(), ALDER));
   expect(questions.map((one) => isCovered(one, [patternOf({}, questions[0])]))).toEqual([true, false]);
 });
 
 test('a question names the other Vaults of its join, and the use of its rows', () => {
   const sqlPlan: unknown = expect.any(String);
   expect(questionOf(aJoin().spec(), BIRCH)).toStrictEqual({ ...common, partners: [ALDER, CEDAR], sqlPlan });
-  expect(questionOf(aTask().spec(), BIRCH)).toStrictEqual({ ...common, terms: expect.stringContaining('coffee') });
+  expect(questionOf(aTask().asking().spec(), BIRCH)).toStrictEqual({
+    ...common,
+    terms: expect.stringContaining('coffee'),
+  });
   expect(
     questionOf(
       aTask()
+        .asking()
         .audience(planOf([scan()]))
         .spec(),
       BIRCH,
@@ -116,15 +120,16 @@ test.each([
 const submitter = `0x${'ab'.repeat(32)}`;
 const parameters = [{ column: 'age', values: ['18', '19'], from: '10', to: '20' }];
 const planned = { sql: 'SELECT', sqlPlan: '{}' };
+const catalogue = {};
 const step = { name: 'first', sqlPlan: '{}', terms: '{}' };
 const aStudy = { name: 'ages', microRho: '5000', page: [['Aim', ['To count.']]], steps: [step, step] };
-const studyDecision = { kind: 'study', submitter, usage: 'analytics', study: aStudy };
+const studyDecision = { kind: 'study', submitter, usage: 'analytics', study: { ...aStudy, catalogue } };
 
 test.each([
-  { kind: 'approve', number: 2, parameters, planned },
+  { kind: 'approve', number: 2, parameters, planned: { ...planned, catalogue } },
   { kind: 'decline', number: 2, reason: 'No.' },
-  { kind: 'add', submitter, usage: 'analytics', parameters, planned },
-  { kind: 'renew', number: 2, sqlPlan: '{}' },
+  { kind: 'add', submitter, usage: 'analytics', parameters, planned: { ...planned, catalogue } },
+  { kind: 'renew', number: 2, sqlPlan: '{}', catalogue },
   studyDecision,
 ])('a decision of the kind $kind reaches the Vault whole', (decision) => {
   expect(Decision.parse(decision)).toEqual(decision);
@@ -133,7 +138,7 @@ test.each([
 test.each([{ microRho: '-1' }, { microRho: '1.5' }, { name: '' }, { steps: [] }])(
   'a study with %j is refused',
   (change) => {
-    expect(Decision.safeParse({ ...studyDecision, study: { ...aStudy, ...change } }).success).toBe(false);
+    expect(Decision.safeParse({ ...studyDecision, study: { ...studyDecision.study, ...change } }).success).toBe(false);
   },
 );
 

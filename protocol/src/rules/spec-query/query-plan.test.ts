@@ -36,7 +36,7 @@ test.each([
   "B4: a task of epsilon %s costs %i micro-rho where the policy's least is 200; the noise is of its epsilon",
   (epsilon, microRho) => {
     const charging = { ...policy, privacy: { ...policy.privacy, leastMicroRhoPerTask: 200n } };
-    const terms = termsOf(aTask().epsilon(epsilon).spec());
+    const terms = termsOf(aTask().asking().epsilon(epsilon).spec());
     expect(resolveQuery(terms, catalogue, charging, 12)).toMatchObject({
       value: { plan: { microRho, epsilon: parseEpsilon(epsilon) } },
     });
@@ -100,7 +100,7 @@ test.each`
 `(
   "S5: the larger of the task's ($task) and the policy's (10) minimum counts",
   ({ task, expected }: { task: number; expected: number }) => {
-    const result = resolveQuery(termsOf(aTask().minimum(task).spec()), catalogue, policy, 12);
+    const result = resolveQuery(termsOf(aTask().asking().minimum(task).spec()), catalogue, policy, 12);
     expect(result.ok && result.value.plan.minimumResultCardinality).toBe(expected);
   },
 );
@@ -278,6 +278,7 @@ describe('S2, S8, B7: measures', () => {
   test('epsilon too small to be shared', () => {
     const terms = termsOf(
       aTask()
+        .asking()
         .epsilon('0.000001')
         .asking(measure(spend('quantile', '0.5')))
         .spec(),
@@ -356,7 +357,7 @@ describe('S6: the plan is a pure function', () => {
       queryAttributes: shuffled(catalogue.queryAttributes),
     })
     .map((lists) => lists);
-  const where = aTask().spec().query!.where;
+  const where = aTask().asking().spec().query!.where;
 
   test("neither the catalogue's order nor that of predicates and buckets changes digest or semantic version", () => {
     const buckets = ['coffee', 'tea', 'other'];

@@ -21,7 +21,7 @@ test('B4: a report that the window is too short for reserves nothing, and is tol
   const { world } = masters;
   const { policy } = context.genesis;
   const answered = async (name: string, executionMs: number) => {
-    const task = aTask().named(name);
+    const task = aTask().asking().named(name);
     const uid = world.submit(task.sql(planOf([scan()])));
     const genesis = { ...context.genesis, policy: { ...policy, windows: { ...policy.windows, executionMs } } };
     await new TaskFollower({ ...context, genesis, log: silent }).reconcile(world.task(uid));
@@ -67,7 +67,7 @@ test("B4: a report, and no other task, needs a window of more than twice the exe
   const ms = demandsOf(report.plan!).workMs({ records: 2 ** 24, subjects: 2 ** 14 });
   expect(problemIn(2 * ms)).toMatch(/outlast/);
   expect(problemIn(2 * ms + 1)).toBeUndefined();
-  expect(problemIn(ms, world.task(world.submit(aTask())))).toBeUndefined();
+  expect(problemIn(ms, world.task(world.submit(aTask().asking())))).toBeUndefined();
   const broken = { ...report.plan!, sql: { ...report.plan!.sql!, relations: [] } };
   expect(problemIn(Infinity, { ...report, plan: broken })).toMatch(/can't be compiled/);
 });
