@@ -10,7 +10,8 @@ import { DEVNET_GIT_HASH } from '@scs/proto/aptos';
 import { parseYamlWithSchema, readText, ScsError } from '@scs/client/core';
 import type { Invocation } from '../shell/command.ts';
 import { runProgram } from '../shell/programs.ts';
-import { CHAIN_IDS, SEATS } from './group-file.ts';
+import { CHAIN_IDS } from '../genesis/chain-ids.ts';
+import { SEATS } from './group-file.ts';
 
 /**
  * Each master's first gas money, in APT, the coin of the Aptos chain. It pays for the largest

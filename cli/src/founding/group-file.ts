@@ -9,13 +9,13 @@ import { NEWEST_PROTOCOL } from '@scs/protocol/core';
 import { Homes, Registration } from '@scs/protocol/governance';
 import { HOST_PORT } from '@scs/runtime';
 import { parseWithSchema, parseYaml, readText } from '@scs/client/core';
+import { CHAIN_IDS } from '../genesis/chain-ids.ts';
 import { GenesisConfig, noneOr } from '../genesis/config.ts';
 import { sharedKeyFile } from './shared-keys.ts';
 
 export const SEATS = ['0', '1', '2'];
 export const SYSTEM_NAMESPACE = 'scs';
 export const DEFAULT_NAMESPACES = ['analysts'];
-export const CHAIN_IDS = { mainnet: 1, testnet: 2, devnet: 4 } as const;
 
 const COMMON_PRIVACY = { deltaExponent: 6, vaultsPerPerson: 3, minimumResultCardinality: 20 };
 /** The presets of `policy.privacy`. Shares are in basis points. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { ScsError } from '@scs/client/core';
 import { economyOf } from '@scs/protocol/economy';
 import { chainOf, isPilot, type Genesis } from '@scs/protocol/governance';
-import { CHAIN_IDS } from './group-file.ts';
+import { CHAIN_IDS } from '../genesis/chain-ids.ts';
 
 const OWN_OPERATOR = 'Give each master its own operator and home: docs/operate/seats.md.';
 /** A review may take this many execution windows. */

@@ -2,7 +2,7 @@
 import { semanticVersion } from '@scs/protocol/catalogue';
 import { formatEpsilon, formatSym } from '@scs/protocol/core';
 import { genesisDigest, lossUnder, pilotSentences, yearlyMicroRho, type Genesis } from '@scs/protocol/governance';
-import { CHAIN_IDS } from '../founding/group-file.ts';
+import { CHAIN_IDS } from './chain-ids.ts';
 import type { Invocation } from '../shell/command.ts';
 import { genesisWarnings } from './warnings.ts';
 

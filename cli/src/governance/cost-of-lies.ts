@@ -2,7 +2,7 @@
 import { economyOf, penaltyOf } from '@scs/protocol/economy';
 import { formatSym } from '@scs/protocol/core';
 import { challengePolicy, isPilot, type Genesis, type Policy } from '@scs/protocol/governance';
-import { CHAIN_IDS } from '../founding/group-file.ts';
+import { CHAIN_IDS } from '../genesis/chain-ids.ts';
 
 interface CostOfLies {
   readonly sections: readonly { readonly heading: string; readonly sentences: readonly string[] }[];

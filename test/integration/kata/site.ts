@@ -8,7 +8,7 @@ import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream';
-import { CHAIN_IDS } from '@scs/cli/internal/founding/group-file.ts';
+import { CHAIN_IDS } from '@scs/cli/internal/genesis/chain-ids.ts';
 import { startVendorServices } from '@scs/proto/testing/vendor-services.ts';
 import { attestTdx } from '@scs/protocol/testing/enclaves/tdx.ts';
 import { startDevnet } from '../../../contracts/devnet/testing/devnet.ts';

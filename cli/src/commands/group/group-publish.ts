@@ -18,7 +18,7 @@ import { chainOf, type Genesis } from '@scs/protocol/governance';
 import { accountOf, Ledger, noChainError, requireSafeContracts, toChainError } from '@scs/client/cluster';
 import { chainUrlOf, readSeed, relayedError, ScsError } from '@scs/client/core';
 import { APT_PER_MASTER, APTOS, FUNDS_TO_PUBLISH, isOnDevnet, packageCode } from '../../founding/contracts.ts';
-import { CHAIN_IDS } from '../../founding/group-file.ts';
+import { CHAIN_IDS } from '../../genesis/chain-ids.ts';
 import { OPERATOR_OPTIONS, operatorsGroup } from '../../founding/group-folder.ts';
 import { requireFitForMoney } from '../../founding/real-money.ts';
 import { installedGenesis } from '../../joining/invitation.ts';
