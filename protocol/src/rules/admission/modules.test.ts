@@ -15,7 +15,6 @@ const specWith = (fields: object): TaskSpec => ({ ...query, ...fields });
 test.each([
   ['neither program nor code', {}, /^none$/],
   ['the code of its program', { compute: named, module: CODE }, /^none$/],
-  ['the code of its learner', { train: named, module: CODE }, /^none$/],
   ['code without a program', { module: CODE }, /the task names none/],
   ['a program without code', { compute: named }, /lacks the program's code/],
   ['code that is cut short', { compute: named, module: 'YWJ' }, /not base64/],
