@@ -31,7 +31,8 @@ import { DATA_KEY } from './empty-database.ts';
 const PEOPLE = ['ann', 'bob', 'cem'];
 
 /** Epsilon 0.1 costs 5,000 micro-rho. Each of a pilot's two usages has about 77,000 a year. */
-export const asking = (epsilon = '0.1', product = 'coffee'): TaskBuilder => aTask().asking().query(product).epsilon(epsilon);
+export const asking = (epsilon = '0.1', product = 'coffee'): TaskBuilder =>
+  aTask().asking().query(product).epsilon(epsilon);
 
 export const aVaultUnderLiars = async (manifest: object = {}, genesis: Genesis = aPilot()) => {
   const { folder, remove } = await aFolder();
