@@ -22,7 +22,7 @@ beforeAll(() => void vi.useFakeTimers({ toFake: ['Date'], now: Date.parse('2026-
 afterAll(() => void vi.useRealTimers());
 
 interface Shown {
-  readonly subjects: Record<string, { consents: { usage: string; granted: boolean }[]; history: object[] }>;
+  readonly subjects: Record<string, { consents: { usage: string; granted: boolean }[] }>;
 }
 const opened = async (
   open: (folder: string) => Promise<VaultStore>,
@@ -100,8 +100,7 @@ test.each([
 test('a Vault of phone numbers shows all that it showed, and finds each subject as its files spell it', async () => {
   // C4: the revocation that was written with a trunk zero takes effect.
   const revoke = ({ subjects }: Shown): void => {
-    const { consents, history } = subjects['+4407700900123']!;
-    Object.assign(subjects['07700 900123']!, { consents, history });
+    subjects['07700 900123']!.consents = subjects['+4407700900123']!.consents;
   };
   const store = await opened((folder) => openVolume(PHONE_STORE, folder), 'phone/shown.json', revoke);
   const goodsOf = (subject: string) => recordsOf(store, subject, 'purchase.commodity');
