@@ -53,7 +53,7 @@ test.each<[string, Content, Given?]>([
   ['UTF-16 without a byte order mark; name that in mapping.csv.encoding', Buffer.from(FILE, 'utf16le')],
   ['there is no encoding latin-0', FILE, { csv: { encoding: 'latin-0' } }],
   ['column what is missing; the file has who, item, delimited by ";"', 'who;item\nSmith;tea\n'],
-  ['column what is there twice', 'who,what,what\nSmith,tea,tea\n'],
+  ['column what is there twice', 'who,what,what\nSmith,tea,jam\n'],
   ['the first line is taken as the header', 'Smith,tea\n'],
   ['no column is an attribute', FILE, { attributes: [] }],
   ['no row maps; column who, row 1', 'who,what\n,tea\n', { unmatched: 'skip' }],

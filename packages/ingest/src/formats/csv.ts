@@ -104,10 +104,17 @@ const widthOf = (names: readonly string[], rows: readonly (readonly string[])[])
   return endsWithDelimiter ? width : names.length;
 };
 
+/** SurveyMonkey writes the kinds of answer below its questions, in a row without a respondent. */
+const isSurveyMonkeyHeader = (names: readonly string[], cells: readonly string[]): boolean =>
+  /^respondent[ _]?id$/i.test(names[0] ?? '') &&
+  cells[0] === '' &&
+  cells.some((cell) => /^(Open-Ended )?Response$/.test(cell));
+
 /** Returns where the rows begin. Qualtrics writes its questions and their ids below the header. */
-const endOfHeaders = (text: string, end: number, delimiter: string): number => {
+const endOfHeaders = (text: string, { cells: names, end }: ParsedRow, delimiter: string): number => {
   const split = splitter(delimiter);
   const second = split(text, end);
+  if (second && isSurveyMonkeyHeader(names, second.cells)) return second.end;
   const third = second && split(text, second.end);
   return [second, third].find((row) => row?.cells.some((cell) => /^\{["']ImportId["']/.test(cell)))?.end ?? end;
 };
@@ -239,7 +246,7 @@ export const csvLayout = async (
   // Find where the rows begin, below any underline or further header rows.
   const below = splitter(delimiter)(text, end);
   const ruler = below && isRuler(below.cells) ? below : undefined;
-  const lead = text.slice(0, ruler?.end ?? endOfHeaders(text, end, delimiter));
+  const lead = text.slice(0, ruler?.end ?? endOfHeaders(text, header, delimiter));
   if (lead.includes('\ufffd')) throw unreadableFileError('csv', wrongEncodingMessage(encoding), ', in its header');
   if (wanted.length > 0) assertHasWantedNames(header, wanted);
   const withRowNames = hasRowNames(text, header, delimiter);
@@ -252,7 +259,7 @@ export const csvLayout = async (
       importNote('header-below-top')`the header is line ${String(linesAbove + 1)}; what stands above it is not read`,
     );
   if (lead.length > end && !ruler)
-    notes.push(importNote('header-rows-skipped')`Qualtrics' further header rows are not read`);
+    notes.push(importNote('header-rows-skipped')`the survey's further header rows are not read`);
   if (withRowNames)
     notes.push(importNote('row-names')`the first cell of each row has no heading, and is read as R's row.names`);
   if (width > names.length)

@@ -1,5 +1,6 @@
 /** Opens a file of any format but Parquet. The Vault and the plugin get the same rows from it. */
 import type { Mapping } from '@scs/protocol/resources';
+import { withoutCopiedColumns } from './copied-columns.ts';
 import { csvLayout, csvRows, delimitedBy } from './csv.ts';
 import type { ImportError } from '../import-error.ts';
 import type { FileFormat } from './text.ts';
@@ -15,9 +16,9 @@ export const textRows = async (
   onRaggedRow?: (fault: ImportError) => void,
 ): Promise<FileRows> => {
   if (format === 'jsonl') return jsonLines(path, wanted, csv?.encoding);
-  if (format === 'xlsx') return workbookRows(path, wanted, sheet);
+  if (format === 'xlsx') return withoutCopiedColumns(await workbookRows(path, wanted, sheet), wanted);
   const layout = await csvLayout(path, wanted, csv);
-  return {
+  const rows: FileRows = {
     columns: layout.names.map((name) => ({ name, type: 'VARCHAR' })),
     description: `CSV in ${layout.encoding}, ${delimitedBy(layout.delimiter)}.`,
     shape: `, ${delimitedBy(layout.delimiter)}`,
@@ -25,4 +26,5 @@ export const textRows = async (
     layout,
     batches: () => csvRows(path, layout, onRaggedRow),
   };
+  return withoutCopiedColumns(rows, wanted, () => csvRows(path, layout, () => undefined));
 };

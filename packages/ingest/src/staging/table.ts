@@ -198,9 +198,9 @@ interface StrictCsv {
   readonly rowCount: number;
 }
 
-/** Undefined unless the file is strict CSV as it is. */
-const asStrictCsv = async (path: string, { layout }: FileRows): Promise<StrictCsv | undefined> => {
-  if (!layout) return undefined;
+/** Undefined unless the file is strict CSV as it is, and no copy of a column is left out. */
+const asStrictCsv = async (path: string, { layout, columns }: FileRows): Promise<StrictCsv | undefined> => {
+  if (layout?.names.length !== columns.length) return undefined;
   const rowCount = await countStrictCsv(path, layout);
   return rowCount === undefined ? undefined : { path, delimiter: layout.delimiter, rowCount };
 };
