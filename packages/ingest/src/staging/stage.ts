@@ -23,7 +23,7 @@ import { assertNoSharedIdentifier, digestReaders, type IdentifierInput } from '.
 import { countLocal, type LocalCount } from './local-counts.ts';
 import { assertNoLongTexts } from './rows/long-texts.ts';
 import type { OutsideRules } from './rows/listed-values.ts';
-import { missingCodesIn } from './rows/missing-codes.ts';
+import { missingCodesIn, withoutFirstDayCounts } from './rows/missing-codes.ts';
 import { partialKeyNotes } from './rows/merged-people.ts';
 import { withFormatErrors, type FileTable, type TableColumn } from './table.ts';
 
@@ -218,7 +218,8 @@ const judgeValues = async (
   inputs: readonly FieldInput[],
   checked: CheckedRows,
 ): Promise<FittedValues> => {
-  const search = { sql, source, entries: rules.attributes ?? [] };
+  const hasSubjects = inputs.some(({ field }) => field.name === 'subject');
+  const search = { sql, source, entries: rules.attributes ?? [], hasSubjects };
   const found = await missingCodesIn(search, inputs, checked.extents, checked.notes);
   const codes = new Map(found.map(({ field, stored }) => [field, stored]));
   const attributes = rules.skipsFindings ? [] : inputs.flatMap(({ field }) => field.of ?? []);
@@ -271,7 +272,7 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
       reread: [...digests].flatMap(([name, { former }]) => (former ? [name] : [])),
       unread: use.unread.map(({ name }) => name),
       absent: absentFields(rules.expected, use.matched),
-      notes: [...notes, ...checked.notes, ...valueNotes],
+      notes: [...notes, ...withoutFirstDayCounts(checked.notes, inputs), ...valueNotes],
       findings,
       fitted,
       producer,

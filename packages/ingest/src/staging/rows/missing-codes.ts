@@ -9,6 +9,7 @@ import { isKeyHeading } from '../../guess/person-column.ts';
 import { rowsOf } from '../../guess/profile.ts';
 import { settingText } from '../../guess/settings.ts';
 import { importNote, type ImportNote } from '../../import-note.ts';
+import { cellNote } from '../../notes.ts';
 import { normalizeName } from '../../spelling.ts';
 import type { Extent } from '../cells/checked.ts';
 import type { FieldInput } from '../cells/inputs.ts';
@@ -25,6 +26,7 @@ const SURE_CODE = /^(-\d\d|-?\d{3})/;
 const SPIKE = 10;
 /** A day stands alone if no other lies within so many days, except the next ones. A series of decades does not. */
 const LONE_DAYS = 4000;
+const NEXT_DAYS = 2;
 const MAX_SPELLINGS = 20;
 
 interface Search {
@@ -32,6 +34,8 @@ interface Search {
   /** The SQL of the file's rows. */
   readonly source: string;
   readonly entries: Mapping['attributes'];
+  /** Whether the rows name their people. */
+  readonly hasSubjects: boolean;
 }
 export interface FoundCodes {
   readonly note: ImportNote;
@@ -67,15 +71,22 @@ interface NumberColumn {
   /** The sum of its absolute values, and their number. */
   readonly size: number;
   readonly values: number;
+  /** The number of people who have a code. */
+  readonly people: number;
 }
 
 /** Whether numbers that stand apart refuse the file. */
-const areSurelyCodes = (codes: readonly CountedNumber[], { usual, isClamped, size, values }: NumberColumn): boolean => {
+const areSurelyCodes = (codes: readonly CountedNumber[], column: NumberColumn): boolean => {
+  const { usual, isClamped, size, values, people } = column;
   const least = Math.min(...usual);
   const most = Math.max(...usual);
   // Doses of 1, 2 and 8 are ordinary, and so are ratings of -1, 0 and 1.
+  // So is one person's 9 children, however many of her rows repeat them.
   const mayBeReal = ({ number }: CountedNumber): boolean =>
-    number === 7 || number === 8 || (number === -1 && least === 0 && most === 1);
+    number === 7 ||
+    number === 8 ||
+    (number === 9 && people <= FEW_ROWS) ||
+    (number === -1 && least === 0 && most === 1);
   if (codes.every(mayBeReal)) return false;
   if (isMoreThanFew(rowsOf(codes), values)) return true;
   if (isClamped && rowsOf(codes) <= FEW_ROWS) return false;
@@ -129,9 +140,12 @@ const numberCodes = async (search: Search, input: FieldInput, extent: Extent): P
   const usual = ends.filter((end) => !codes.includes(end)).map(({ number }) => number);
   const isClamped = field.of?.limits?.some(({ kind }) => kind === 'OutOfRange') === true;
   const size = Number(tally[0]!['size']) / unit;
-  if (!areSurelyCodes(codes, { usual, isClamped, size, values: extent.values }))
-    return [{ field: field.name, stored: [], note: rareCodesNote(field.from, rows) }];
   const stored = codes.map((code) => code.stored);
+  const [people] = await search.sql.texts(
+    `SELECT count(DISTINCT ${search.hasSubjects ? 'subject' : 'number'})::VARCHAR FROM staged WHERE ${column} IN (${stored.join(', ')})`,
+  );
+  if (!areSurelyCodes(codes, { usual, isClamped, size, values: extent.values, people: Number(people) }))
+    return [{ field: field.name, stored: [], note: rareCodesNote(field.from, rows) }];
   const cells = await spellingsOf(search, input, stored);
   return [{ field: field.name, stored, note: codesNote(field, search, cells, rows) }];
 };
@@ -140,19 +154,35 @@ const numberCodes = async (search: Search, input: FieldInput, extent: Extent): P
 const dayCodes = async (search: Search, { field }: FieldInput): Promise<FoundCodes[]> => {
   const column = quoteIdentifier(field.name);
   const day = field.kind === 'date' ? column : `make_timestamp(${column})::DATE`;
-  const days = await search.sql.rows(
-    `WITH days AS (SELECT ${day} AS value, count(*) AS rows FROM staged WHERE ${column} IS NOT NULL GROUP BY 1)
-     SELECT value::VARCHAR AS day, rows, total FROM days d, (SELECT sum(rows) AS total, count(*) AS different FROM days)
-       WHERE (${isPlaceholderDaySql('value')}) AND strftime(value, '%m-%d') IN ('01-01', '12-30', '12-31') AND rows < total
-         AND (rows * (different - 1) > ${SPIKE} * (total - rows)
-           OR NOT EXISTS (FROM days o WHERE abs(o.value - d.value) BETWEEN 3 AND ${LONE_DAYS}))
-       ORDER BY 1 LIMIT ${MAX_SPELLINGS}`,
+  const rowsWithin = (days: number): string =>
+    `sum(rows) OVER (ORDER BY value - DATE '1970-01-01' RANGE BETWEEN ${days} PRECEDING AND ${days} FOLLOWING)`;
+  const odd = await search.sql.rows(
+    `SELECT value::VARCHAR AS day, rows, sum(rows) OVER () AS total,
+         strftime(value, '%m-%d') IN ('01-01', '12-30', '12-31') AS is_round
+       FROM (SELECT ${day} AS value, count(*) AS rows FROM staged WHERE ${column} IS NOT NULL GROUP BY 1)
+       QUALIFY (${isPlaceholderDaySql('value')})
+         AND (rows * (count(*) OVER () - 1) > ${SPIKE} * (total - rows) AND is_round
+           OR ${rowsWithin(LONE_DAYS)} = ${rowsWithin(NEXT_DAYS)})
+       ORDER BY 1`,
   );
-  const rows = days.reduce((sum, one) => sum + Number(one['rows']), 0);
-  if (!isMoreThanFew(rows, Number(days[0]?.['total']))) return [];
-  const cells = days.map((one) => String(one['day']));
-  return [{ field: field.name, stored: [], note: codesNote(field, search, cells, rows) }];
+  if (odd.length === 0) return [];
+  const total = Number(odd[0]!['total']);
+  const days = odd.map((one) => ({ day: String(one['day']), rows: Number(one['rows']), isRound: one['is_round'] }));
+  const codes = days.filter(({ rows, isRound }) => isRound === true && rows < total).slice(0, MAX_SPELLINGS);
+  const cells = codes.map((code) => code.day);
+  const note = isMoreThanFew(rowsOf(codes), total)
+    ? codesNote(field, search, cells, rowsOf(codes))
+    : cellNote(field, 'placeholder', rowsOf(days));
+  return [{ field: field.name, stored: [], note }];
 };
+
+const isJudged = ({ field }: FieldInput): boolean => field.of !== undefined && !field.values?.length;
+const countsDaysOf = ({ code, about }: ImportNote, { field }: FieldInput): boolean =>
+  code === 'placeholder-days' && about.columns?.[0] === field.from;
+
+/** Drops the first count of placeholders, which includes real days, where `missingCodesIn` makes a closer one. */
+export const withoutFirstDayCounts = (notes: readonly ImportNote[], inputs: readonly FieldInput[]): ImportNote[] =>
+  notes.filter((note) => !inputs.some((input) => isJudged(input) && countsDaysOf(note, input)));
 
 /**
  * Reads a column again only if it may have codes: if its `extents` end in one, or if `notes` has
@@ -165,13 +195,10 @@ export const missingCodesIn = async (
   notes: readonly ImportNote[],
 ): Promise<FoundCodes[]> => {
   const found: FoundCodes[] = [];
-  for (const input of inputs) {
-    const { name, from, of, values = [] } = input.field;
-    if (!of || values.length > 0) continue;
-    const extent = extents.get(name);
+  for (const input of inputs.filter(isJudged)) {
+    const extent = extents.get(input.field.name);
     if (extent) found.push(...(await numberCodes(search, input, extent)));
-    else if (notes.some(({ code, about }) => code === 'placeholder-days' && about.columns?.[0] === from))
-      found.push(...(await dayCodes(search, input)));
+    else if (notes.some((note) => countsDaysOf(note, input))) found.push(...(await dayCodes(search, input)));
   }
   return found;
 };
