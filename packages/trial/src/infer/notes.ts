@@ -3,7 +3,7 @@ import { mayBeMoney } from '@scs/protocol/catalogue';
 import { noteOf, type Note } from '@scs/protocol/core';
 import { deletionNote, isCurrencyName, isDeletionName, settingText, sqlNameOf } from '@scs/ingest';
 import type { SourceFile } from '@scs/ingest/staging';
-import type { TableColumn } from '../names/headings.ts';
+import { headingsOf, type TableColumn } from '../names/headings.ts';
 import type { DescribedColumn } from './inferred-column.ts';
 
 /** PostgreSQL reserves these words, and people like them as headings. */
@@ -70,6 +70,12 @@ export const proposalNotes = (columns: readonly DescribedColumn[]): Note[] => {
 
 export const unreadableNote = ({ heading }: TableColumn, problem: string): Note =>
   noteOf('column-left-out', `Column ${heading} is left out: it ${problem}.`, { columns: [heading] });
+
+export const rareInnerNotes = (columns: readonly TableColumn[], minimumPeople: number): Note[] => {
+  if (columns.length === 0) return [];
+  const text = `Inner keys that fewer than ${minimumPeople} people have are left out, since their names may be ids: ${headingsOf(columns)}. To keep one, name it in the mapping's attributes.`;
+  return [noteOf('column-left-out', text)];
+};
 
 export const unnamedRowsNote = (subject: TableColumn): Note =>
   noteOf(

@@ -15,7 +15,15 @@ import { inferColumn } from './column.ts';
 import { asDeclared } from './declared.ts';
 import type { InferredIdentifier } from './identifier.ts';
 import type { DescribedColumn, Evidence, InferredColumn } from './inferred-column.ts';
-import { columnNotes, neverNullNote, proposalNotes, sampleNote, unnamedRowsNote, unreadableNote } from './notes.ts';
+import {
+  columnNotes,
+  neverNullNote,
+  proposalNotes,
+  rareInnerNotes,
+  sampleNote,
+  unnamedRowsNote,
+  unreadableNote,
+} from './notes.ts';
 import { personalByContent, personalByHeading } from './personal.ts';
 import { profilesOf, type Profiles } from './profiles.ts';
 import { proposedRowLimit } from './row-limit.ts';
@@ -138,6 +146,19 @@ const describeColumns = (
     return { ...evidence, ...inferred };
   });
 };
+
+/**
+ * An inner object of JSON may have ids as its keys. A proposal would publish each as the name of a
+ * column, so it leaves out the inner columns that few people have, unless the mapping names them.
+ */
+const rareInnerColumns = ({ columns, rows }: Profiles, minimumPeople: number): TableColumn[] =>
+  columns.filter(({ inFiles, profile }) => {
+    if (!inFiles.some((source) => source?.isInner) || inFiles.some((source) => source?.given)) return false;
+    const present = profile.values.filter(({ value }) => value !== '');
+    const people = present.reduce((sum, value) => sum + value.people, 0);
+    // In a short example file, every column has few people.
+    return people < minimumPeople && 2 * rowsOf(present) < rows;
+  });
 
 const keptColumns = (
   { files }: TableFiles,
@@ -270,13 +291,18 @@ export const inferTable = async (
     keys.includes(column.name) || column.name === identifierName || isAsked(column);
   const profiles = await profilesOf(sql, files, readable, { ...options, minimumPeople, isNeeded });
 
-  const described = describeColumns(table, profiles, options);
+  const mayHideNames = options.isProposal && !table.withoutPeople;
+  const rare = (mayHideNames ? rareInnerColumns(profiles, minimumPeople) : []).filter(
+    ({ name }) => !keys.includes(name) && name !== identifierName,
+  );
+  const common = profiles.columns.filter((column) => !rare.includes(column));
+  const described = describeColumns(table, { ...profiles, columns: common }, options);
   const kept = keptColumns(table, described, profiles.subject, options);
   const findings = { profiles, described, kept, neverNull: neverNullColumns(table, kept, profiles) };
   return {
     definition: definitionOf(table, findings, options),
     mappings: files.map((file, i) => mappingOf(file, i, findings, options)),
-    notes: tableNotes(files, allColumns, findings, options),
+    notes: [...tableNotes(files, allColumns, findings, options), ...rareInnerNotes(rare, minimumPeople)],
     unneeded: readable
       .filter((column) => column.name !== profiles.subject.name && !isNeeded(column))
       .map((column) => column.name),
