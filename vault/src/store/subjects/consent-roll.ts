@@ -11,7 +11,8 @@ import { consentRowsOf, JournaledConsents } from '../../journal/packed-consents.
 import { upgradeEntry } from '../journaling/legacy/upgrade-entry.ts';
 import { accountsListedIn } from '../journaling/listed-rows.ts';
 import { journalHead, journalWhere } from '../journaling/table.ts';
-import { consentingInPartsSql, consentingSql } from './consents.ts';
+import { consentingInPartsSql, consentingSql, missedSql } from './consents.ts';
+import { uncoveredSql } from './uncovered.ts';
 import { readWords, SubjectBits, wordsSql } from './subject-bits.ts';
 import { lastAccount } from './accounts.ts';
 import { twinPairsSql, TwinsEntry } from './twins.ts';
@@ -161,9 +162,12 @@ const readAll = async (sql: Sql, usage: string, clock: bigint): Promise<SubjectS
   const [permitted, excepted] = [new SubjectBits(), new SubjectBits()];
   const last = Number(await lastAccount(sql));
   for (let from = 0; from <= last; from += ACCOUNTS_PER_READ) {
-    const parts = consentingInPartsSql(`id >= ${from} AND id < ${from + ACCOUNTS_PER_READ}`);
+    const which = `id >= ${from} AND id < ${from + ACCOUNTS_PER_READ}`;
+    const parts = consentingInPartsSql(which);
     await readWords(sql, wordsSql(parts.permitted), { usage }, permitted);
     await readWords(sql, wordsSql(parts.excepted), { usage, clock }, excepted);
+    if (await sql.hasRows(uncoveredSql(which)))
+      await readWords(sql, wordsSql(missedSql(which)), { usage, clock }, excepted);
   }
   return permitted.toSet().without(excepted.toSet());
 };

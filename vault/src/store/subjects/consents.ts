@@ -91,16 +91,20 @@ export const CONSENTING = consentingSql('true');
 /**
  * Gives the same accounts as `consentingSql`, as the `permitted` ones without the `excepted` ones. Grouping a
  * million people by ID is slow. A grant or a basis counts unless something speaks against it
- * (`standing.test.ts`), so only those are judged who may have said no, or have records without a basis.
+ * (`standing.test.ts`), so only the people who may have said no are judged. The caller must also take out those of
+ * `missedSql`.
  */
 export const consentingInPartsSql = (which: string): Record<'permitted' | 'excepted', string> => {
   const permitted = `(SELECT id FROM consents WHERE usage = $usage AND granted AND ${which}
     UNION ALL SELECT id FROM covered WHERE ${which} AND source IN (SELECT source FROM bases WHERE usage = $usage AND since IS NOT NULL))`;
-  const inDoubt = `(FROM ${mayHaveNoSql(which)} UNION ALL SELECT id FROM ${uncoveredSql(which)})`;
-  const excepted = `(WITH doubtful AS MATERIALIZED (FROM ${permitted} SEMI JOIN ${inDoubt} USING (id))
+  const excepted = `(WITH doubtful AS MATERIALIZED (FROM ${permitted} SEMI JOIN ${mayHaveNoSql(which)} USING (id))
     FROM ${standingSql(({ counts }) => !counts, 'id IN (SELECT id FROM doubtful)')})`;
   return { permitted, excepted };
 };
+
+/** Selects the people who have records without a basis, and don't count for `$usage`. It is slow even if there are none. */
+export const missedSql = (which: string): string =>
+  standingSql(({ counts }) => !counts, `id IN (SELECT id FROM ${uncoveredSql(which)})`);
 
 /** Counts the people in the table expression `people` whom a basis misses, because they object to another usage. */
 export const countObjectors = async (sql: Sql, people: string, usages: readonly string[]): Promise<number> => {
