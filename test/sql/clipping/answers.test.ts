@@ -129,7 +129,8 @@ test('a table that finds its person through a link gets a limit of rows for each
   const site = dirname(written('linked/visit.csv', 'visit_id,ward', 400, (i) => [`${2 * i},eye`, `${2 * i + 1},lung`]));
   const results = Array.from({ length: 800 }, (_, visit) => times(visit === 0 ? 43 : 3, () => `${visit},normal`));
   writeFileSync(join(site, 'result.csv'), ['visit_id,finding', ...results.flat()].join('\n'));
-  using records = await fileRecords({ data: [site] });
+  const mappings = [{ settings: { accept: ['rows-copied'] } }];
+  using records = await fileRecords({ mappings, data: [site] });
   expect(textsOf(records.notes).join()).toContain('1 person has more rows than maxRows: 6, so 40 of 2440 rows');
   const { numbers, text } = await asked(new Trial(records, studyPolicy()), 'SELECT count(*) FROM result');
   expect(numbers).toMatchObject([{ value: 2400, truth: 2440 }]);
