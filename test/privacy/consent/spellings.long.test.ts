@@ -1,8 +1,11 @@
 /**
  * Seeded histories of people with several spellings, among ends of consents, a failing source, a new kind and restores
  * (rule C4). `spelled-person.ts` judges whom each Task reads. Each person has a neighbour with a close name and records
- * of her own, who never says no.
+ * of her own, who never says no. Every second history has a clinic, whose legal basis ends, and a source that stalls
+ * at a workbook.
  */
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { recordsTable } from '@scs/vault/internal/store/database/schema.ts';
@@ -71,6 +74,8 @@ const SALES = {
   grant: ['marketing'],
   basis: 'contract',
 };
+const CLINIC = { format: 'csv', path: 'clinic/', domain: DOMAIN, schedule };
+const VOTE_ENDS_ON_DAY = 2;
 const FORMS = {
   format: 'csv',
   path: 'forms/',
@@ -110,14 +115,17 @@ const countedIn = async (store: VaultStore): Promise<ReadonlySet<string>> => {
   return new Set(await store.database.read((sql) => sql.texts(names)));
 };
 
-test.each(histories)('C4: $name, history $n', { timeout: 600_000 }, async ({ family, deeds, mishaps }) => {
-  const vault = await aLoadingVault(SALES, FORMS);
+test.each(histories)('C4: $name, history $n', { timeout: 600_000 }, async ({ family, deeds, mishaps, n }) => {
+  const hasClinic = n % 2 === 1;
+  const clinic = hasClinic ? [{ ...CLINIC, grant: SALES.grant, basis: 'ethics vote' }] : [];
+  const vault = await aLoadingVault(SALES, FORMS, ...clinic);
   const { volume } = vault;
   const numbers = Array.from({ length: PEOPLE }, (_, i) => i);
   const [close, neighbours] = [0, 1].map((side) => numbers.map((i) => new SpelledPerson([family.close(i)[side]!], 1)));
   const actors = [...numbers.map(family.person), ...close!];
   const everybody = [...actors, ...neighbours!];
   await volume.put('sales/0.csv', purchasesOf(everybody.map(({ names }) => names[0]!)));
+  await volume.put('clinic/0.csv', purchasesOf(['stranger']));
   await volume.put('forms/0.csv', ['who,state,time,until']);
   expect(await vault.after(0), JSON.stringify(vault.loader.problem)).toBe('Serving');
 
@@ -140,7 +148,15 @@ test.each(histories)('C4: $name, history $n', { timeout: 600_000 }, async ({ fam
       `sales/${day + 1}.csv`,
       purchasesOf(sales).map((row) => row.replace('2017-03-01', `2017-04-0${day + 1}`)),
     );
-    if (mishap === 'failure') {
+    await volume.put(`clinic/${day + 1}.csv`, purchasesOf([neighbours![day]!.names[0]!]));
+    const hasVoteEnded = hasClinic && day >= VOTE_ENDS_ON_DAY;
+    if (hasVoteEnded) vault.manifest.sources = [SALES, FORMS, CLINIC];
+    if (mishap === 'failure' && hasClinic) {
+      await volume.put('forms/late.xlsx', forms);
+      await vault.after(24);
+      expect(await vault.after(25)).toBe('ConsentsOverdue');
+      await rm(join(volume.importFolder, 'forms/late.xlsx'));
+    } else if (mishap === 'failure') {
       await volume.put(`forms/${day + 1}.csv`, ['customer,state,time,until', ...forms]);
       await vault.after(24);
       expect(await vault.after(25)).toBe('ConsentsOverdue');
@@ -159,7 +175,15 @@ test.each(histories)('C4: $name, history $n', { timeout: 600_000 }, async ({ fam
     expect(await vault.after(24), JSON.stringify(vault.loader.problem)).toBe('Serving');
 
     const counted = await countedIn(volume.store);
-    const complaints = everybody.flatMap((person) => person.complaint(counted, Date.now()) ?? []);
+    const patients = hasVoteEnded ? neighbours!.slice(0, day + 1) : [];
+    expect
+      .soft(
+        patients.filter(({ names }) => counted.has(names[0]!)),
+        `patients on day ${day}`,
+      )
+      .toEqual([]);
+    const others = everybody.filter((person) => !patients.includes(person));
+    const complaints = others.flatMap((person) => person.complaint(counted, Date.now()) ?? []);
     expect.soft(complaints, `day ${day} of ${mishaps.join()}`).toEqual([]);
   }
 });
