@@ -45,7 +45,8 @@ topics:
           run, or they were rejected, cancelled or timed out. Such Tasks [cost the masters gas](design/homes.md#limits).
         fix: |-
           If they run, wait: each result lets the next Task start. Otherwise fix what makes them fail, and delete the
-          waiting ones. Your next Task starts within ten minutes. Other users are not held up.
+          waiting ones. Your next Task starts within ten minutes. Other users are not held up, but all
+          Tasks of one signer count as one user's.
       WaitingForTurn:
         cause: The group lists several submitter namespaces, and 32 Tasks of this one are running.
         fix: |-

@@ -10,6 +10,8 @@
 {{- if and (ne $g.enclave.kind "simulated") (not .Values.runtimeClassName) }}{{ fail "runtimeClassName is required: slices run in SEV-SNP or TDX guests (kata-qemu-snp, kata-qemu-tdx)" }}{{ end -}}
 {{- if and (ne $g.enclave.kind "simulated") (semverCompare "<1.34.0-0" .Capabilities.KubeVersion.Version) }}{{ fail (printf "enclaves on hardware need Kubernetes 1.34 or later, and this is %s. With helm template, give --kube-version" .Capabilities.KubeVersion.Version) }}{{ end -}}
 {{- if and (.Values.proxy).urlSecret (not .Values.proxy.url) }}{{ fail "proxy.urlSecret needs proxy.url too, without the password: the NetworkPolicies open its port" }}{{ end -}}
+{{- /* The old agent stops before the new one starts, so a missing key must stop the upgrade here. */ -}}
+{{- with (lookup "v1" "Secret" .Release.Namespace "scs-agent-keys").data }}{{ if not (hasKey . "agent.key") }}{{ fail "Secret scs-agent-keys has no agent.key. Give the agent a key of its own: docs/reference/operations.md, \"Rotate the agent's key\"" }}{{ end }}{{ end -}}
 {{- if ne (len .Values.masters) 3 }}{{ fail "masters needs three host:port entries" }}{{ end -}}
 {{- end -}}
 

@@ -401,6 +401,17 @@ if (LONG_RUN)
     );
   });
 
+if (LONG_RUN)
+  test("Helm stops before it replaces an agent that has only its enterprise's key", async () => {
+    const { api, helm, plane } = installed;
+    const secrets = '/api/v1/namespaces/alder/secrets';
+    await api.send('POST', secrets, { metadata: { name: 'scs-agent-keys' }, stringData: { 'actor.key': 'money' } });
+    const upgrade = helm.install('agent', 'scs-enterprise', plane.kubeconfig, { namespace: 'alder' });
+    await expect(upgrade.finally(() => api.send('DELETE', `${secrets}/scs-agent-keys`))).rejects.toThrow(
+      'no agent.key',
+    );
+  });
+
 describe('removal', () => {
   test('helm uninstall leaves the definitions with their objects, and nothing else of ours', async () => {
     await installed.cluster.create({

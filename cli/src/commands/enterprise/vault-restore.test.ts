@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { DATA_VOLUME, RESTORE_REQUEST } from '@scs/protocol/resources';
-import { notFound, testApiServer } from '@scs/client/testing/api-server.ts';
+import { forbidden, notFound, testApiServer } from '@scs/client/testing/api-server.ts';
 import { symphony } from '../../testing/cli.ts';
 
 const restorable = { type: 'Restorable', status: 'True', reason: 'BackedUp', message: '', lastTransitionTime: '' };
@@ -46,10 +46,11 @@ interface Outcome {
   /** The reason of the restored Vault's condition Ready. Without it, the restore fails. */
   readonly reason?: string;
   readonly isAgentOld?: boolean;
+  readonly mayDelete?: boolean;
 }
 
 /** Plays the agent and the Vault. Returns the claims that remain, and the volume that is asked for at the end. */
-const restoreOntoNewVolume = async (volumes: readonly string[], { reason, isAgentOld }: Outcome) => {
+const restoreOntoNewVolume = async (volumes: readonly string[], { reason, isAgentOld, mayDelete = true }: Outcome) => {
   const claims = new Set(volumes);
   const annotations: Record<string, string | null> = {};
   const vault = () => {
@@ -74,6 +75,7 @@ const restoreOntoNewVolume = async (volumes: readonly string[], { reason, isAgen
       Object.assign(annotations, (body as { metadata: { annotations: object } }).metadata.annotations);
     if (path.includes('/vaults/')) return { body: vault() };
     if (path.includes('/pods/')) return { body: pod() };
+    if (method === 'DELETE' && !mayDelete) return forbidden('no right to delete claims');
     const volume = basename(path).split('-')[0]!;
     const exists = method === 'DELETE' ? claims.delete(volume) : claims.has(volume);
     return exists ? { body: {} } : notFound('persistentvolumeclaims', volume);
@@ -88,6 +90,8 @@ test.each([
   ['fails', ['data'], {}, 'data', 'data', 'returns to its old volume'],
   ['lacks entries that the masters know', ['data'], { reason: 'JournalBehind' }, 'data', 'data', 'JournalBehind'],
   ['no master confirms', ['data'], { reason: 'MastersUnavailable' }, 'data,data2', 'data2', 'Once the Vault is Ready'],
+  ['works, for an owner', ['data'], { reason: 'Registered', mayDelete: false }, 'data,data2', 'data2', 'Ask an admin'],
+  ['fails, for an owner', ['data'], { mayDelete: false }, 'data,data2', 'data', 'BackupDamaged'],
   ['meets an old agent', ['data'], { reason: 'Registered', isAgentOld: true }, 'data', null, 'too old'],
   ['follows an unfinished one', ['data', 'data2'], {}, 'data,data2', undefined, 'without --new-volume'],
 ])('B8: the claims after a restore onto a new volume that %s', async (_, before, outcome, claims, asked, said) =>

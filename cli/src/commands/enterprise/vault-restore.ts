@@ -20,6 +20,7 @@ import {
 import { relayedError, ScsError, UsageError } from '@scs/client/core';
 import type { CliCommand, Invocation } from '../../shell/command.ts';
 import { confirmLoss } from '../../shell/confirm.ts';
+import { onErrorCode } from '../../shell/errors.ts';
 import { vaultObjects, type VaultObjects } from '../../vault/objects.ts';
 import { vaultCommand } from '../../vault/verb.ts';
 
@@ -162,12 +163,21 @@ const plannedMove = async (objects: VaultObjects, name: string): Promise<Move> =
   return hasSecond ? { from: 'data2', to: 'data' } : { from: 'data', to: 'data2' };
 };
 
+/** Says what became of the claim. An owner's role can't delete claims, which must not hide how the restore ended. */
+const dropClaim = (objects: VaultObjects, name: string, volume: DataVolume): Promise<string> => {
+  const claim = `${volume}-vault-${name}-0`;
+  return objects.deleteClaim(volume).then(
+    () => `The unused claim ${claim} is deleted.`,
+    onErrorCode('Forbidden', () => `You may not delete the unused claim ${claim}. Ask an administrator to.`),
+  );
+};
+
 /** Deletes the old claim if the Vault works on the new one, and otherwise returns to the old. */
 const endMove = async (objects: VaultObjects, name: string, { from, to }: Move, ending: Ending): Promise<string> => {
   const goBack = async (failure: ScsError): Promise<never> => {
     await objects.annotate({ [DATA_VOLUME]: from, [RESTORE_BACKUP]: null });
-    await objects.deleteClaim(to);
-    throw relayedError(failure.code, `${failure.message} It returns to its old volume.`);
+    const dropped = await dropClaim(objects, name, to);
+    throw relayedError(failure.code, `${failure.message} It returns to its old volume. ${dropped}`);
   };
   if ('failure' in ending) return goBack(ending.failure);
   const ready = conditionOf(ending.status, 'Ready');
@@ -181,8 +191,7 @@ const endMove = async (objects: VaultObjects, name: string, { from, to }: Move, 
   }
   if (ready?.reason === 'MastersUnavailable')
     return `No master has confirmed its journal yet. Once the Vault is Ready, delete the old claim ${old}.`;
-  await objects.deleteClaim(from);
-  return `The old claim ${old} is deleted.`;
+  return dropClaim(objects, name, from);
 };
 
 const run = async (invocation: Invocation<'backup', 'new-volume' | 'yes'>, name: string): Promise<void> => {
