@@ -95,8 +95,10 @@ export const fill = async (store: VaultStore, purchases: readonly Purchase[], sa
   const records = `SELECT subject, day AS "purchase.day", commodity AS "purchase.commodity", age AS "household.age", ${quoteLiteral(PRODUCER)} AS producer
     FROM (VALUES ${rows}) t(subject, day, commodity, age)`;
   const file = { path: await parquetOf(store, records), format: 'parquet' } as const;
-  // A test's purchases are all new, however alike they are.
-  await importRecords(store, DOMAIN, file, () => undefined, { preset: { cumulative: false } });
+  // A test's purchases are all new, and its names are meant, however alike they are.
+  await importRecords(store, DOMAIN, file, () => undefined, {
+    preset: { cumulative: false, accept: ['similar-names'] },
+  });
   if (said.length === 0) return;
   const entries = said
     .map((c) => `(${text(c.subject)}, ${text(c.usage)}, ${text(c.state)}, TIMESTAMPTZ ${text(c.time)})`)
