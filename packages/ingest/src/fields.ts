@@ -242,7 +242,7 @@ export const describeExpected = (field: ImportField): string => {
   if (field.values?.length) return 'a value that the mapping knows';
   const mark = field.decimal ?? 'point';
   if (field.places !== undefined)
-    return `a number with a decimal ${mark}; the attribute's decimal (point or comma) says how to read 12,50 and 1,250`;
+    return `a number with a decimal ${mark}; the attribute's decimal (point or comma) says how to read 12,50 and 1,250; correct a cell that has words, or digits other than 0 to 9`;
   const amount = `an amount with at most ${field.scale ?? 0} decimal places, after a ${mark}`;
   const whole =
     field.of?.field === undefined

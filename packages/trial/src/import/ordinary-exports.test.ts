@@ -1,6 +1,7 @@
-/** Ordinary exports need no setting and get no needless warning. */
+/** Ordinary exports need no setting and get no needless warning. A faulty one gets its cause. */
 import { expect, test } from 'vitest';
 import { textsOf } from '@scs/protocol/core';
+import { withTableFile } from '@scs/client/tables';
 import { inferFromFiles } from '../index.ts';
 import { csv, tried, written } from '../testing/exports.ts';
 
@@ -16,6 +17,14 @@ test('two columns of one name are refused if a single cell differs', async () =>
   expect(await tried({ 't.csv': file }, 'SELECT sum(score) FROM t')).toEqual({
     said: expect.stringContaining('two columns called score'),
   });
+});
+
+test('a word among decimals is not blamed on the decimal mark alone', async () => {
+  const table = '{ table: t, subject: id, columns: { cost: { type: decimal, places: 2, range: [0, 10] } } }';
+  const catalogue = withTableFile(table, 't.yaml', 'CatalogueInvalid');
+  const file = csv('id,cost', N, (i) => [i, i === 7 ? 'Infinity' : '2.50']);
+  const { said } = await tried({ 't.csv': file }, 'SELECT sum(cost) FROM t', { catalogue });
+  expect(said).toMatch(/row 7.*correct a cell that has words/);
 });
 
 const proposed = async (name: string, text: string, options = {}) => {
