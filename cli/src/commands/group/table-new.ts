@@ -25,7 +25,7 @@ const MAX_SOURCES = 32;
 const OPTIONS = {
   from: {
     value: 'FILE',
-    help: 'the records, in any format that a Vault reads; add the files of other sites, so that lists and ranges suit all\nor a folder with a file for each table, or postgresql://USER@HOST/DATABASE, with their keys and links',
+    help: 'the records, in any format that a Vault reads; add the files of other sites, so that the lists suit all\nor a folder with a file for each table, or postgresql://USER@HOST/DATABASE, with their keys and links',
   },
   'without-people': {
     value: 'A,B',

@@ -30,7 +30,8 @@ export const standbyFault = async (engine: Engine, { now, signal }: Reading): Pr
   if (isRecent(first['committed'])) return undefined;
 
   await sleep(SECOND_LOOK_MS, signal);
-  const replayed = `pg_last_wal_replay_lsn() >= '${String(first['received'] ?? '0/0')}' AS replayed`;
+  const received = typeof first['received'] === 'string' ? first['received'] : '0/0';
+  const replayed = `pg_last_wal_replay_lsn() >= '${received}' AS replayed`;
   const second = await remoteRow(engine, `${STANDBY}, ${replayed}`);
   const { committed, receiver, paused } = second;
   if (isRecent(committed)) return undefined;
