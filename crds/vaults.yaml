@@ -1125,6 +1125,15 @@ spec:
                           timeIsOwnAct:
                             description: The time is that of the person's own act, so a later grant brings back one whom you have erased.
                             type: boolean
+                          accept:
+                            description: Doubts that refuse no file, because the files are right as they are.
+                            maxItems: 10
+                            type: array
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 250
+                              description: A doubt as a refusal names it, such as merged-cells.
                           exportedAt:
                             description: "Time of the decisions that have none: that of the export, such as 2026-03-01T09:00:00Z."
                             type: string

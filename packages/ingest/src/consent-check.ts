@@ -15,6 +15,7 @@ import {
   type Say,
 } from './check.ts';
 import { overlookedObjections, proposeConsents, unusedColumns, type ColumnValues } from './consent-proposal.ts';
+import { refusalOfConsents } from './gate/gate.ts';
 import { rowsOf } from './guess/profile.ts';
 import { toYamlFlow } from './guess/settings.ts';
 import type { ImportNote } from './import-note.ts';
@@ -94,4 +95,6 @@ export const checkConsentFile = async (checking: ConsentCheck, say: Say): Promis
     `${decisions} of ${losses.reduce((sum, loss) => sum + Number(loss.rows), decisions)} decisions map. Nothing was stored.`,
   );
   assertLossesAllowed(losses, decisions, mapping.unmatched);
+  const refusal = refusalOfConsents(notes, mapping);
+  if (refusal) throw refusal;
 };

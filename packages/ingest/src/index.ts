@@ -87,7 +87,7 @@ export { partialKeyNote, personKeyOf, referringKey, wholeKeyColumn, type PersonK
 export { isCause } from './gate/fates.ts';
 export { FEW_ROWS, isMoreThanFew } from './gate/few.ts';
 export { overlapNotes, overlapSql, type Overlap } from './gate/overlap.ts';
-export { causeList, ownersMessage, passGate, withFurtherCauses } from './gate/gate.ts';
+export { causeList, ownersMessage, passGate, refusalOfConsents, withFurtherCauses } from './gate/gate.ts';
 export {
   crowdNotes,
   MIN_PLACEHOLDER_ROWS,

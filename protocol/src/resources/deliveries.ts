@@ -99,6 +99,11 @@ export const consentFields = {
     .boolean()
     .optional()
     .describe("The time is that of the person's own act, so a later grant brings back one whom you have erased."),
+  accept: z
+    .array(z.string().min(1).max(250).describe('A doubt as a refusal names it, such as merged-cells.'))
+    .max(10)
+    .optional()
+    .describe('Doubts that refuse no file, because the files are right as they are.'),
   exportedAt: z
     .string()
     .regex(/^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}(:[0-9]{2})?(Z|[+-][0-9]{2}:[0-9]{2})$/)

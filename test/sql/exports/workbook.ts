@@ -23,17 +23,17 @@ const zip = (parts: readonly (readonly [name: string, content: string])[]): Buff
   return Buffer.concat([files, listing, ...end, shorts(0)]);
 };
 
-const sheetXml = (csv: string): string =>
-  `<worksheet>${csv.replaceAll(/([^,\n]+),?/g, '<c t="str"><v>$1</v></c>').replaceAll(/.+/g, '<row>$&</row>')}</worksheet>`;
+const sheetXml = (csv: string, merged: string): string =>
+  `<worksheet>${csv.replaceAll(/([^,\n]+),?/g, '<c t="str"><v>$1</v></c>').replaceAll(/.+/g, '<row>$&</row>')}${merged && `<mergeCell ref="${merged}"/>`}</worksheet>`;
 
-/** Each sheet is given as CSV without quotes or empty cells. */
-export const workbook = (sheets: Readonly<Record<string, string>>): Buffer => {
+/** Each sheet is given as CSV without quotes or empty cells. `merged` is a range of each sheet, such as A2:A3. */
+export const workbook = (sheets: Readonly<Record<string, string>>, merged = ''): Buffer => {
   const names = Object.keys(sheets);
   const listed = names.map((name) => `<sheet name="${name}" id="${name}"/>`);
   const links = names.map((name) => `<Relationship Id="${name}" Type="/worksheet" Target="${name}.xml"/>`);
   return zip([
     ['xl/workbook.xml', `<workbook>${listed.join('')}</workbook>`],
     ['xl/_rels/workbook.xml.rels', `<Relationships>${links.join('')}</Relationships>`],
-    ...names.map((name) => [`xl/${name}.xml`, sheetXml(sheets[name]!)] as const),
+    ...names.map((name) => [`xl/${name}.xml`, sheetXml(sheets[name]!, merged)] as const),
   ]);
 };

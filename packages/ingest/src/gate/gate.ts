@@ -1,8 +1,8 @@
 /**
- * The gate through which every file of records passes: in a check, a trial, an import and a source.
+ * The gate through which every file passes: in a check, a trial, an import and a source.
  * It reads only the file's notes, and `fates.ts` says which of them refuse.
  */
-import { distinctNotes, type Note } from '@scs/protocol/core';
+import { distinctNotes, type Note, type NoteCode } from '@scs/protocol/core';
 import type { Mapping } from '@scs/protocol/resources';
 import { printable } from '../findings.ts';
 import { toYamlFlow } from '../guess/settings.ts';
@@ -48,6 +48,15 @@ export const passGate = <N extends Note>(notes: readonly N[], mapping: Accepting
   const causes = causesAmong(notes, mapping);
   if (causes.length > 0) throw refusalFor(causes);
   return notes.map((note) => (isCause(note) ? importNote('accepted')`the mapping accepts ${entryOf(note)}` : note));
+};
+
+/** These may hide a revocation. The other causes are about records. */
+const CAUSES_IN_CONSENTS: readonly NoteCode[] = ['merged-cells', 'ids-cut', 'impossible-phones'];
+
+/** Returns the refusal of a file of consents, and does not throw it, because its revocations must still be stored. */
+export const refusalOfConsents = (notes: readonly Note[], mapping: Accepting): ImportError | undefined => {
+  const causes = causesAmong(notes, mapping).filter(({ code }) => CAUSES_IN_CONSENTS.includes(code));
+  return causes.length > 0 ? refusalFor(causes) : undefined;
 };
 
 /** A setting is easier to copy from the end of a line, so each choice gets its own. */

@@ -9,6 +9,7 @@ import {
   LOGGED,
   passGate,
   refusalForLosses,
+  refusalOfConsents,
   saySentence,
   sentence,
   withFurtherCauses,
@@ -286,7 +287,8 @@ const importInTransaction = async (sql: Sql, table: FileTable, attempt: Attempt)
   const refusal =
     ragged.firstFault ??
     refusalForLosses(staged.losses, Number(staged.rows), rules.unmatched) ??
-    (attempt.hasKind ? undefined : await refusalForKind(sql, staged));
+    (attempt.hasKind ? undefined : await refusalForKind(sql, staged)) ??
+    (request.loadRefused && refusalOfConsents(staged.notes, rules));
   const ofFile = [...(request.notes ?? []), ...staged.notes];
   const withAllCauses = <E>(error: E): E =>
     request.kind === 'records' ? withFurtherCauses(error, ofFile, rules) : error;

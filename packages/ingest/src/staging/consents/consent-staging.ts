@@ -2,6 +2,7 @@
 import { DAY_MS } from '@scs/protocol/core';
 import type { ConsentMapping } from '@scs/protocol/resources';
 import { consentFieldsOf, unreadableTimeNotes } from '../../consent-mapping.ts';
+import { cutIdNotes } from '../../exports/cut-ids.ts';
 import type { Sql } from '../database/sql.ts';
 import type { FileTable } from '../file-table.ts';
 import { localOffsets, type UtcOffsetRange } from './local-time.ts';
@@ -10,6 +11,7 @@ import { consentColumns, isUnreadableSql } from './consent-columns.ts';
 import { stageConsents } from './consent-table.ts';
 import { matchColumns } from '../../fields.ts';
 import { normalizeNameSql } from '../name-sql.ts';
+import { columnOf } from '../rows/staged-rows.ts';
 import { withFormatErrors } from '../table.ts';
 
 export interface ConsentReading {
@@ -40,6 +42,14 @@ const stagePlain = (
     return stage(sql, { ...table, columns, notes: [...table.notes, ...unreadableTimeNotes(odd)] }, rules);
   });
 
+const SAMPLED_IDS = 2000;
+/** A revocation under an id that a spreadsheet has cut would miss its person. */
+const withCutIdNotes = async (sql: Sql, staged: StagedFile): Promise<StagedFile> => {
+  const long = await sql.rows(`SELECT subject FROM staged WHERE strlen(subject) > 15 LIMIT ${SAMPLED_IDS}`);
+  const cells = long.map((row) => String(row['subject']));
+  return { ...staged, notes: [...staged.notes, ...cutIdNotes({ name: columnOf(staged, 'subject'), cells })] };
+};
+
 /** An end up to ten years ahead gets the UTC offset of its own day. */
 const ENDS_AHEAD_MS = 3653 * DAY_MS;
 
@@ -54,8 +64,12 @@ export const consentStaging = (
     ? { expected: consentFieldsOf(mapping), others: 'ignore', unmatched: mapping.unmatched, csv: mapping.csv }
     : { expected: consentColumns(now, offsets), others: 'note', unmatched: 'refuse' };
   return {
-    rules,
-    stage: (sql, table) =>
-      mapping ? stageConsents(sql, table, { mapping, now, offsets }) : stagePlain(sql, table, rules, { now, offsets }),
+    rules: { ...rules, ...(mapping?.accept && { accept: mapping.accept }) },
+    stage: async (sql, table) => {
+      const staged = mapping
+        ? await stageConsents(sql, table, { mapping, now, offsets })
+        : await stagePlain(sql, table, rules, { now, offsets });
+      return withFormatErrors(table, () => withCutIdNotes(sql, staged));
+    },
   };
 };
