@@ -84,6 +84,8 @@ export const headingMeaningOf = (heading: string): HeadingMeaning => {
   }
   const [first = '', ...others] = words;
   if (NEGATION.has(first) && others.length > 0 && others[0] !== 'of' && others.every(isKnown)) return 'negated';
+  // In many CRMs, a set "privacy flag" asks to be left alone.
+  if (words.includes('privacy') && !/consent|opt(ed)?in|permission|accept/.test(text)) return 'unknown';
   if (words.every(isKnown)) return words.some((word) => PERMISSION.has(word)) ? 'positive' : 'neutral';
   return words.some((word) => UNRELATED.has(word)) && !speaksOfPermission(heading) ? 'unrelated' : 'unknown';
 };
