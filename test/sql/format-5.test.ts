@@ -5,12 +5,14 @@ import type { AdmitCommand } from '@scs/protocol/testing/task.ts';
 import { withTableFile } from '@scs/client/tables';
 import { aFolder } from '@scs/vault/testing/a-store.ts';
 import {
+  OBJECTORS,
   recorded,
   recordedText,
   releasedStore,
   releasedWorld,
   WRITTEN_AT,
 } from '@scs/vault/testing/releases/format-5.ts';
+import { letObjectorsGrant } from '@scs/vault/testing/releases/objectors.ts';
 import { openVolume } from '@scs/vault/testing/releases/released-stores.ts';
 import { StoredSums, type Sums } from './stored-sums.ts';
 
@@ -32,6 +34,8 @@ test('S1, S6: the table files give the catalogues that the masters certified and
   expect(semanticVersion(changed)).toBe(semanticVersion(store.catalogue));
 });
 
+// The recorded sums have these people, who count only by a grant of their own.
+await letObjectorsGrant(store, OBJECTORS);
 const stored = new StoredSums(store, world);
 test.each(recorded<{ task: AdmitCommand; sums: Sums }[]>('sums.json'))(
   'X3: $task.name has the same plan and the same exact sums',

@@ -8,12 +8,14 @@ import { tablesOf } from '@scs/protocol/sql';
 import type { AdmitCommand } from '@scs/protocol/testing/task.ts';
 import { aFolder } from '@scs/vault/testing/a-store.ts';
 import {
+  OBJECTORS,
   recorded,
   recordedText,
   releasedStore,
   releasedWorld,
   WRITTEN_AT,
 } from '@scs/vault/testing/releases/format-6.ts';
+import { letObjectorsGrant } from '@scs/vault/testing/releases/objectors.ts';
 import { openVolume } from '@scs/vault/testing/releases/released-stores.ts';
 import { StoredSums, type Sums } from './stored-sums.ts';
 
@@ -34,6 +36,8 @@ test('S1: the table file gives the catalogue of the genesis', () => {
   expect(withTableFile(recordedText('tables.yaml'), 'tables.yaml', 'CatalogueInvalid')).toEqual(catalogue);
 });
 
+// The recorded sums have these people, who count only by a grant of their own.
+await letObjectorsGrant(store, OBJECTORS);
 const stored = new StoredSums(store, world);
 test.each(tasks)('X3: $task.name has the same plan and the same exact sums', async ({ task, sums }) =>
   expect(await stored.of(task)).toEqual(sums),

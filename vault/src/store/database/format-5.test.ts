@@ -1,6 +1,5 @@
 /** The Vault that the fifth release left in `testing/release-a8b99ffa` opens whole, and goes on. */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import type { VaultSummary } from '@scs/protocol/rules';
 import { aTask, type AdmitCommand } from '@scs/protocol/testing/task.ts';
 import { activate } from '../../activation/activate.ts';
 import type { WebhookBatch } from '../../activation/webhook.ts';
@@ -9,7 +8,15 @@ import { importReports } from '../../import/report.ts';
 import { TaskFollower } from '../../tasks/follower.ts';
 import { OURS } from '../../testing/a-group.ts';
 import { aFolder } from '../../testing/a-store.ts';
-import { manifest, recorded, releasedStore, releasedWorld, WRITTEN_AT } from '../../testing/releases/format-5.ts';
+import {
+  manifest,
+  OBJECTORS,
+  recorded,
+  releasedStore,
+  releasedWorld,
+  WRITTEN_AT,
+} from '../../testing/releases/format-5.ts';
+import { withoutObjectors, type Shown } from '../../testing/releases/objectors.ts';
 import { openBackup, openVolume } from '../../testing/releases/released-stores.ts';
 import { shownToOwners, vaultOf, verdictOn, type ReleasedVault } from '../../testing/releases/released-vault.ts';
 import { shownBy } from '../../testing/store-contents.ts';
@@ -19,7 +26,7 @@ import { readSubjectRecords, readSubjectUses } from '../subjects/subject-view.ts
 beforeAll(() => void vi.useFakeTimers({ toFake: ['Date'], now: WRITTEN_AT }));
 afterAll(() => void vi.useRealTimers());
 
-const shown = recorded<{ log: unknown; summary: VaultSummary }>('shown.json');
+const shown = recorded<Shown & { log: unknown }>('shown.json');
 const restored = recorded<object>('shown-restored.json');
 const verdicts = recorded<{ verdict: string; task: AdmitCommand }[]>('verdicts.json');
 
@@ -37,10 +44,10 @@ describe.each([
   });
   const follow = (uid: string): Promise<void> => new TaskFollower(vault).reconcile(vault.world.task(uid));
 
-  test('shows its subjects, owners and auditors all that it showed', async () => {
+  test('shows its subjects, owners and auditors all that it showed, but for the objectors', async () => {
     // Release 5 wrongly dated the grants of a legal basis before all months.
     const consents = before.summary.consents.map((row) => ({ ...row, month: row.month || '2026-01' }));
-    const corrected = { ...before, summary: { ...before.summary, consents } };
+    const corrected = withoutObjectors({ ...before, summary: { ...before.summary, consents } }, OBJECTORS);
     expect({ ...(await shownBy(vault.store)), ...(await shownToOwners(vault)) }).toMatchObject(corrected);
     expect(await vault.store.database.read(firstBrokenSequence)).toBeUndefined();
   });

@@ -7,7 +7,15 @@ import { openSlice } from '../../tasks/open-slice.ts';
 import { OURS } from '../../testing/a-group.ts';
 import { SliceEnclave } from '../../testing/a-slice.ts';
 import { aFolder } from '../../testing/a-store.ts';
-import { manifest, recorded, releasedStore, releasedWorld, WRITTEN_AT } from '../../testing/releases/format-6.ts';
+import {
+  manifest,
+  OBJECTORS,
+  recorded,
+  releasedStore,
+  releasedWorld,
+  WRITTEN_AT,
+} from '../../testing/releases/format-6.ts';
+import { withoutObjectors, type Shown } from '../../testing/releases/objectors.ts';
 import { openBackup, openVolume } from '../../testing/releases/released-stores.ts';
 import { shownToOwners, vaultOf, verdictOn, type ReleasedVault } from '../../testing/releases/released-vault.ts';
 import { shownBy } from '../../testing/store-contents.ts';
@@ -17,7 +25,7 @@ import { readSubjectUses } from '../subjects/subject-view.ts';
 beforeAll(() => void vi.useFakeTimers({ toFake: ['Date'], now: WRITTEN_AT }));
 afterAll(() => void vi.useRealTimers());
 
-const released = recorded<{ summary: { consents: object[] } }>('shown.json');
+const released = recorded<Shown>('shown.json');
 // Release 6 left out the person who granted and revoked within one month.
 const consents = released.summary.consents.with(0, { usage: 'analytics', month: '2026-12', granted: 11, revoked: 1 });
 const shown = { ...released, summary: { ...released.summary, consents } };
@@ -50,10 +58,11 @@ describe.each([
     return part?.refusal?.code ?? rejection?.code ?? part?.state;
   };
 
-  test('shows its subjects, owners and auditors all that it showed', async () => {
+  test('shows its subjects, owners and auditors all that it showed, but for the objectors', async () => {
     const { store } = vault;
     const incidents = store.suspensions.waiting;
-    expect({ ...(await shownBy(store)), ...(await shownToOwners(vault)), incidents }).toMatchObject(before);
+    const corrected = withoutObjectors(before, OBJECTORS);
+    expect({ ...(await shownBy(store)), ...(await shownToOwners(vault)), incidents }).toMatchObject(corrected);
     expect(await store.database.read(firstBrokenSequence)).toBeUndefined();
   });
 

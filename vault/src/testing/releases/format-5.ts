@@ -6,12 +6,21 @@ import { decodeGenesis } from '@scs/protocol/governance';
 import { decodeBlock } from '@scs/protocol/log';
 import { VaultSpec } from '@scs/protocol/resources';
 import { World } from '@scs/protocol/testing/world.ts';
+import type { Objectors } from './objectors.ts';
 import type { ReleasedStore } from './released-stores.ts';
 import { storeIn } from './released-vault.ts';
 
 export const FORMAT_5 = join(import.meta.dirname, '../release-a8b99ffa');
 /** Rules, requests and some history end after a time, so tests set the calendar to this one. */
 export const WRITTEN_AT = Date.parse('2026-10-01T12:00:00Z');
+
+/** Cem has revoked marketing, Fay training, and Ida analytics. Their own grants are not affected. */
+export const OBJECTORS: Objectors = [
+  { subject: 'cem', usage: 'analytics', month: '2026-01' },
+  { subject: 'cem', usage: 'training', month: '2026-01' },
+  { subject: 'fay', usage: 'analytics', month: '2026-01' },
+  { subject: 'ida', usage: 'training', month: '2026-01' },
+];
 
 export const recordedText = (file: string): string => readFileSync(join(FORMAT_5, file), 'utf8');
 export const recorded = <T>(file: string): T => JSON.parse(recordedText(file)) as T;
