@@ -5,6 +5,8 @@ export type Act =
   | { readonly does: 'granted' | 'revoked'; readonly where: 'page' | 'form' }
   /** She grants on a form, until `TERM_MS` later. */
   | { readonly does: 'grants for a term' }
+  /** A list without a column of ends names her as granting. */
+  | { readonly does: 'is listed' }
   | { readonly does: 'erases'; readonly by: 'subject' | 'operator' };
 export const TERM_MS = 30 * 3_600_000;
 
@@ -29,6 +31,10 @@ export class SpelledPerson {
 
   acts(act: Act, now: number): void {
     if (act.does === 'buys') return;
+    if (act.does === 'is listed') {
+      if (now > this.#outFrom) this.#outFrom = Infinity;
+      return;
+    }
     if (act.does === 'granted') {
       if (act.where === 'page') this.#isFirm = false;
       this.#outFrom = Infinity;

@@ -49,6 +49,7 @@ const anAct = fc.oneof(
   fc.record({ does: fc.constantFrom('granted', 'revoked'), where: fc.constant('form' as const) }),
   fc.constantFrom<Act>(
     { does: 'grants for a term' },
+    { does: 'is listed' },
     { does: 'erases', by: 'subject' },
     { does: 'erases', by: 'operator' },
   ),
@@ -130,7 +131,7 @@ test.each(histories)('C4: $name, history $n', { timeout: 600_000 }, async ({ fam
   expect(await vault.after(0), JSON.stringify(vault.loader.problem)).toBe('Serving');
 
   for (const [day, mishap] of mishaps.entries()) {
-    const [sales, forms] = [[neighbours![day]!.names[0]!], [] as string[]];
+    const [sales, forms, list] = [[neighbours![day]!.names[0]!], [] as string[], ['who,state,time']];
     for (const { who, act, spelling } of deeds[day]!) {
       vault.pass(0.01);
       const [person, now] = [actors[who]!, Date.now()];
@@ -141,6 +142,7 @@ test.each(histories)('C4: $name, history $n', { timeout: 600_000 }, async ({ fam
       if (act.does === 'buys') sales.push(subject);
       else if (act.does === 'erases') await volume.store.erase(subject, act.by);
       else if (act.does === 'grants for a term') form('granted', new Date(now + TERM_MS).toISOString());
+      else if (act.does === 'is listed') list.push([subject, 'granted', new Date(now).toISOString()].join());
       else if (act.where === 'form') form(act.does);
       else await volume.store.consent({ subject, usage: 'marketing', state: act.does, time: now });
     }
@@ -162,6 +164,7 @@ test.each(histories)('C4: $name, history $n', { timeout: 600_000 }, async ({ fam
       expect(await vault.after(25)).toBe('ConsentsOverdue');
     }
     await volume.put(`forms/${day + 1}.csv`, ['who,state,time,until', ...forms]);
+    await volume.put(`forms/${day + 1}-list.csv`, list);
     if (mishap === 'kind') {
       await volume.restart({ subjects: { kind: family.kind } });
       await vault.reopen('restart');

@@ -52,6 +52,49 @@ test('it holds for new and running Tasks and on her page, and a renewal outlasts
   expect([await vault.after(1), await chargedBy(volume, 'restored')]).toEqual(['Serving', remaining]);
 });
 
+test('a later grant that is silent on ends leaves one in force, whenever the files are read', async () => {
+  const vault = await aLoadingVault(SALES, FORMS);
+  const { volume } = vault;
+  const names = ['again', 'early', 'herself', 'late', 'renewed', 'seamless'];
+  const silent = (...rows: string[]): string[] => ['who,state,time', ...rows];
+  const soonAfter = (name: string): string => `${name},granted,2026-02-01T00:00:05Z`;
+  const terms = [
+    HEADER,
+    ...names.filter((name) => name !== 'late').map((name) => grant(name, '03-10')),
+    grant('renewed', '', '02-02'),
+  ];
+  await volume.put('sales/1.csv', purchasesOf(names));
+  await volume.put('forms/1.csv', terms);
+  await volume.put('forms/2.csv', silent(...['again', 'early', 'late'].map(soonAfter)));
+  await vault.after(0);
+  await volume.store.consent({ subject: 'herself', usage: 'marketing', state: 'granted', time: Date.now() });
+  await vault.after(10 * 24);
+  expect(await chargedBy(volume, 'ended')).toEqual(['herself', 'late', 'renewed']);
+
+  // The export repeats the renewed terms after they have run out.
+  await volume.put('forms/3.csv', [...terms, grant('late', '03-10'), grant('seamless', '12-31', '03-10')]);
+  await volume.put('forms/4.csv', silent('again,granted,2026-03-11T00:00:00Z'));
+  const remaining = ['again', 'herself', 'renewed', 'seamless'];
+  expect([await vault.after(24), await chargedBy(volume, 'repeated')]).toEqual(['Serving', remaining]);
+  await vault.reopen('restore');
+  expect([await vault.after(1), await chargedBy(volume, 'restored')]).toEqual(['Serving', remaining]);
+
+  await volume.put('forms/5.csv', [HEADER, grant('renewed', '03-10', '02-02')]);
+  await vault.after(24);
+  expect(await chargedBy(volume, 'withdrawn')).not.toContain('renewed');
+});
+
+test('a refused file renews no consent', async () => {
+  const vault = await aLoadingVault(SALES, FORMS);
+  const { volume } = vault;
+  await volume.put('sales/1.csv', purchasesOf(['ann', 'bob']));
+  await volume.put('forms/1.csv', [HEADER, grant('ann', '03-02'), grant('bob', '')]);
+  await volume.put('forms/2.csv', [HEADER, grant('ann', '12-31', '02-02'), 'bob,maybe,,']);
+  await vault.after(0);
+  vault.pass(24);
+  expect(await volume.consenting()).toEqual(['bob']);
+});
+
 test('a file with ends that is gone at the upgrade stays due, until it is back', async () => {
   const vault = await aLoadingVault(FORMS);
   const { volume } = vault;

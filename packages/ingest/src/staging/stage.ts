@@ -47,8 +47,9 @@ export interface StagedFile {
   /** For consents: the mapping declares that any other time is that of the person's own act. */
   readonly hasTimesOfActs?: boolean;
   /**
-   * For consents with a column of ends: selects (number, usage, ends, is_only_end). `ends` is a time to come in
-   * milliseconds, or NULL. A row that states nothing but its end is staged as a revocation, and has `is_only_end`.
+   * For consents with a column of ends: selects (number, usage, ends, is_only_end, ended_since). `ends` is a time to
+   * come in milliseconds, or NULL. A row that states nothing but its end is staged as a revocation, and has
+   * `is_only_end`. So is a grant whose end has passed, and it has the grant's time in `ended_since`.
    */
   readonly ends?: string | undefined;
   readonly rows: bigint;

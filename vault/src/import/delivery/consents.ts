@@ -115,6 +115,14 @@ const enterEnds = async ({ sql, staged: { ends } }: ImportStep, mayExtend: boole
   );
   return count;
 };
+/** Deletes and counts the rows that repeat a stored end after it has passed. As revocations they would undo its renewal. */
+const dropRepeatedEnds = async ({ sql, staged: { ends } }: ImportStep): Promise<bigint> =>
+  ends
+    ? sql.deleteRows(
+        `entries e USING ${ends} d, consent_ends c WHERE d.number = e.number AND d.usage = e.usage
+           AND c.id = e.id AND c.usage = e.usage AND c.since = ended_since AND c.ends = e.time`,
+      )
+    : 0n;
 const journaledOf = async function* (sql: Sql, accounts: AccountRange, ends: bigint): AsyncGenerator<object, void> {
   yield* addedConsents(sql, 'entries', accounts);
   yield* changedEnds(sql, ends);
@@ -143,11 +151,12 @@ export const loadConsents = async (step: ImportStep, now: number, undated?: Unda
   await keepErasedNameless(sql, 'granted');
   const accounts = await enterDecisions(step, undated);
   const ends = await enterEnds(step, true);
+  const repeatedEnds = await dropRepeatedEnds(step);
   await sql.run(
     'CREATE OR REPLACE TEMP TABLE revocations AS SELECT number, id, usage, is_undated FROM entries WHERE NOT granted',
   );
   const undatedRepeats = undated ? await dropUndatedRepeats(sql, undated) : 0n;
-  const duplicates = undatedRepeats + (await dropRepeats(sql, now, await areGrantsDue(sql)));
+  const duplicates = repeatedEnds + undatedRepeats + (await dropRepeats(sql, now, await areGrantsDue(sql)));
   const rows = await sql.countRows('entries');
   await addConsents(sql, 'entries');
   return {
@@ -174,9 +183,10 @@ export const loadRevocations = async (step: ImportStep, now: number, undated?: U
   await keepErasedNameless(sql, 'false');
   const accounts = await enterDecisions(step, undated);
   const ends = await enterEnds(step, false);
+  const repeatedEnds = await dropRepeatedEnds(step);
   const undatedRepeats = undated ? await dropUndatedRepeatsOfRefused(sql, undated, seen.digest) : 0n;
   await sql.deleteRows('entries WHERE granted');
-  const duplicates = undatedRepeats + (await dropRepeats(sql, now, true));
+  const duplicates = repeatedEnds + undatedRepeats + (await dropRepeats(sql, now, true));
   await addConsents(sql, 'entries');
   const valid = duplicates + (await sql.countRows('entries'));
   const notes = [

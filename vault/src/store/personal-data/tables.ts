@@ -8,6 +8,7 @@ import { domainTable, type DomainTable } from '../database/schema.ts';
 import { detachEarnings } from '../dividends/payout-accounts.ts';
 import { discardFiles } from '../personal-files.ts';
 import type { TableDeclaration } from './declaration.ts';
+import { NEVER } from '../subjects/consent-ends.ts';
 
 const impersonal = (restore: TableDeclaration['restore']): TableDeclaration => ({
   erasure: 'impersonal',
@@ -50,7 +51,7 @@ export const TABLES: Readonly<Record<TableName, TableDeclaration>> = {
   own_grants: { erasure: BY_ID, export: 'history', restore: 'journal' },
   consent_ends: {
     erasure: BY_ID,
-    export: { select: "usage, strftime(epoch_ms(ends), '%Y-%m-%dT%H:%M:%S.%gZ') AS ends", where: OWN },
+    export: { select: "usage, strftime(epoch_ms(ends), '%Y-%m-%dT%H:%M:%S.%gZ') AS ends", where: `${OWN} AND ends < ${NEVER}` },
     restore: 'journal',
   },
   undated_revocations: { erasure: BY_ID, export: BOOKKEEPING, restore: 'backup' },

@@ -191,7 +191,8 @@ const decisionsSql = ({ mapping, now, offsets }: ConsentReading, reading: UsageR
       ${time} AS time, stated, if(start_text IS NULL, row_time, NULL) AS odd_time, has_own_time,
       ${exportedAt === undefined} AND NOT has_ended AND stated = 'revoked' AND start_text IS NULL AS is_undated,
       NOT has_ended AND coalesce(from_ms > ${now}, false) AS is_early,
-      CASE WHEN NOT has_ended THEN ${mapping.revokedAt ? earliestInAnyZoneSql('end_text', offsets) : 'NULL::BIGINT'} END AS ends, is_only_end
+      CASE WHEN NOT has_ended THEN ${mapping.revokedAt ? earliestInAnyZoneSql('end_text', offsets) : 'NULL::BIGINT'} END AS ends, is_only_end,
+      if(has_ended AND stated = 'granted', coalesce(start_ms, from_ms), NULL) AS ended_since
     FROM (${judged}) WHERE end_text IS NOT NULL OR stated IS NOT NULL`;
 };
 
@@ -294,5 +295,5 @@ export const stageConsents = (sql: Sql, table: FileTable, reading: ConsentReadin
     const notes = [...table.notes, ...consentNotes(absent, counts), ...unreadableTimeNotes(odd)];
     const staged = await stageDecisions(sql, { ...table, notes }, reading, subject);
     const hasEnds = reading.mapping.revokedAt?.some((column) => cells.has(column));
-    return hasEnds ? { ...staged, ends: '(SELECT number, usage, ends, is_only_end FROM decisions)' } : staged;
+    return hasEnds ? { ...staged, ends: '(SELECT number, usage, ends, is_only_end, ended_since FROM decisions)' } : staged;
   });
