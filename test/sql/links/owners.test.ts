@@ -1,6 +1,7 @@
 /** A Vault gives each line the person of its order, through corrections and erasures (rule C4). */
 import { beforeEach, expect, test } from 'vitest';
 import { undoImport } from '@scs/vault/internal/import/delivery/undo.ts';
+import { uncoveredSql } from '@scs/vault/internal/store/subjects/uncovered.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { aStore } from '@scs/vault/testing/store-for-test.ts';
 import { bring, owners, REPLACE, SHOP } from './shop-vault.ts';
@@ -60,4 +61,20 @@ test("a table without people needs its owner's declaration, and one row for each
   await expect(bring(store, 'line', 'A,,7,1')).rejects.toThrow(/line_number.*empty/);
   await bring(store, 'product', '7,1,2 8,1,2');
   expect(await bring(store, 'product', '7,1,3 8,1,2', REPLACE)).toMatchObject({ replaced: 1n, duplicates: 1n });
+});
+
+test('rows without a basis stop a person in the step that links them to her', async () => {
+  const basis = { source: 'shop.orders ', usage: 'marketing', basis: 'contract', since: 1n, named: null } as const;
+  const listed = () =>
+    store.database.read((sql) =>
+      sql.texts(`SELECT subject FROM subjects SEMI JOIN ${uncoveredSql('true')} USING (id) ORDER BY 1`),
+    );
+  await bring(store, 'orders', 'A,ann');
+  await bring(store, 'orders', 'D,dee', { whole: true });
+  await store.stateBases([basis]);
+  await bring(store, 'line', LINES);
+  await undoImport(store, 2n, () => undefined);
+  expect.soft(await listed()).toEqual(['ann']);
+  await bring(store, 'orders', 'B,bob E,eve');
+  expect(await listed()).toEqual(['ann', 'bob']);
 });

@@ -4,6 +4,7 @@ import type { Sql } from '../store/database/database.ts';
 import { IMPORT_ID_COLUMN, recordsTable } from '../store/database/schema.ts';
 import { missingImports } from '../store/imports/lost-imports.ts';
 import { appendEntries } from '../store/journaling/table.ts';
+import { allRecordVersions } from '../store/records.ts';
 import { coveredEntries, uncover } from '../store/subjects/bases.ts';
 import { lackingSql, LISTED } from '../store/subjects/uncovered.ts';
 import type { VaultStore } from '../store/vault-store.ts';
@@ -46,10 +47,23 @@ const hasUnlisted = async (sql: Sql, origin: Origin): Promise<boolean> =>
   (await sql.hasRows(lackingSql(`(SELECT ${quoteLiteral(keyOf(origin))} AS source)`))) &&
   sql.hasRows(unlistedSql(origin));
 
-/** Lists the origin's people, if it lacks a usage. An import does so in its transaction, before a Task can read its records. */
-export const listUncovered = async (sql: Sql, origin: Origin): Promise<void> => {
+/** Lists the origin's people, if it lacks a usage. */
+const listUncovered = async (sql: Sql, origin: Origin): Promise<void> => {
   if (await hasUnlisted(sql, origin))
     await addPeople(sql, LISTED + keyOf(origin), unlistedSql(origin), BigInt(Date.now()));
+};
+
+const ALL_ORIGINS = "SELECT DISTINCT domain || ' ' || source FROM import_reports WHERE kind = 'records' ORDER BY 1";
+
+/**
+ * Ends a change of records in its transaction, before a Task can read them. A change may also link another table's rows
+ * to a person, so this covers each table whose version differs from the one `before`.
+ */
+export const listUncoveredSince = async (sql: Sql, before: ReadonlyMap<string, bigint>): Promise<void> => {
+  if (!(await sql.hasRows('bases'))) return;
+  const after = await allRecordVersions(sql);
+  for (const origin of (await sql.texts(ALL_ORIGINS)).map(originOf))
+    if (after.get(origin.domain) !== before.get(origin.domain)) await listUncovered(sql, origin);
 };
 
 /** Takes out the people who have lost their last record under `key`. A restore's gaps don't count as such a loss. */
@@ -74,8 +88,7 @@ const keysIn = async (store: VaultStore, select: string): Promise<string[]> =>
 
 /** Lists the people of all origins that lack a usage. Throws StoreError and JournalError. */
 export const listAllUncovered = async (store: VaultStore): Promise<void> => {
-  const select = "SELECT DISTINCT domain || ' ' || source FROM import_reports WHERE kind = 'records' ORDER BY 1";
-  for (const origin of (await keysIn(store, select)).map(originOf))
+  for (const origin of (await keysIn(store, ALL_ORIGINS)).map(originOf))
     if (await store.database.read((sql) => hasUnlisted(sql, origin)))
       await store.write('import consents', (sql) => listUncovered(sql, origin));
 };

@@ -25,11 +25,12 @@ import {
   type FileTable,
   type StagedFile,
 } from '@scs/ingest/staging';
-import { listUncovered } from '../source-people.ts';
+import { listUncoveredSince } from '../source-people.ts';
 import type { Sql } from '../../store/database/database.ts';
 import { missingImports, type JournaledDelivery, type LostImport } from '../../store/imports/lost-imports.ts';
 import { forgetTakeBack } from '../../store/imports/take-back.ts';
 import { appendEntries, appendJournal } from '../../store/journaling/table.ts';
+import { allRecordVersions } from '../../store/records.ts';
 import { lastAccount } from '../../store/subjects/accounts.ts';
 import { journalNamesOfImport } from '../../store/subjects/naming.ts';
 import { recordSeen, type SeenFile } from '../../store/subjects/erasures.ts';
@@ -296,6 +297,7 @@ const importInTransaction = async (sql: Sql, table: FileTable, attempt: Attempt)
   await commit?.(sql);
 
   progress(`${STORING} ${staged.rows} rows`, { logged: `${STORING} rows`, step: 2 });
+  const versions = await allRecordVersions(sql);
   const loaded = await loadThroughGate(attempt, step, ofFile).catch((error: unknown) =>
     Promise.reject(withAllCauses(error)),
   );
@@ -303,7 +305,7 @@ const importInTransaction = async (sql: Sql, table: FileTable, attempt: Attempt)
   const delivery = deliveryOf(request, loaded, returning);
   const notes = await journalImport(step, request, loaded, delivery);
   const accepted = await reportImport(step, request, { ...loaded, notes }, delivery);
-  if (request.kind === 'records') await listUncovered(sql, { domain, name: delivery.source });
+  if (request.kind === 'records') await listUncoveredSince(sql, versions);
   if (returning) await assertReturnsInOrder(sql, returning, delivery.corrects);
   return accepted;
 };

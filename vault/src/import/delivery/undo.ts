@@ -8,10 +8,12 @@ import { applyTakeBack, importsBehind, type TakeBack } from '../../store/imports
 import { appendJournal } from '../../store/journaling/table.ts';
 import { beginLinking, followLinks } from '../../store/links/follow-links.ts';
 import { forgetOwnersFrom } from '../../store/links/revise-owners.ts';
+import { allRecordVersions } from '../../store/records.ts';
 import { journalTwins, NO_NEW_NAMES } from '../../store/subjects/twin-search.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
 import { isTableReadName, sourceNameOf, type Progress } from './delivery.ts';
 import { waiveTakenBack } from '../missing.ts';
+import { listUncoveredSince } from '../source-people.ts';
 
 const refused = (why: string): ImportError => new ImportError('UndoRefused', why);
 const idList = (rows: readonly Row[]): string => rows.map((row) => String(row['id'])).join(', ');
@@ -124,6 +126,7 @@ const undo = async (store: VaultStore, sql: Sql, request: UndoRequest): Promise<
   const entry = await journalEntryOf(sql, report, request);
   await assertUndoable(store, sql, report, entry);
 
+  const versions = await allRecordVersions(sql);
   const linking = await beginLinking(sql, store.catalogue, store.keys.subjectKey);
   await forgetOwnersFrom(linking, entry);
   const { removed, restored } = await applyTakeBack(sql, entry);
@@ -134,6 +137,7 @@ const undo = async (store: VaultStore, sql: Sql, request: UndoRequest): Promise<
   });
   await appendJournal(sql, 'undo', entry);
   await journalTwins(sql, store.keys.subjectKey, NO_NEW_NAMES);
+  await listUncoveredSince(sql, versions);
 
   const lostRepeats = await lostRepeatLines(sql, entry, removed);
   return [
