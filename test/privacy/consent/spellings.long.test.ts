@@ -129,6 +129,9 @@ test.each(histories)('C4: $name, history $n', { timeout: 600_000 }, async ({ fam
   await volume.put('clinic/0.csv', purchasesOf(['stranger']));
   await volume.put('forms/0.csv', ['who,state,time,until']);
   expect(await vault.after(0), JSON.stringify(vault.loader.problem)).toBe('Serving');
+  // The history begins in a Vault that holds these names, and has no kind.
+  await volume.restart({ subjects: undefined });
+  await vault.reopen('restart');
 
   for (const [day, mishap] of mishaps.entries()) {
     const [sales, forms, list] = [[neighbours![day]!.names[0]!], [] as string[], ['who,state,time']];

@@ -41,3 +41,22 @@ test('C4: a new kind erases the records that an earlier erasure has missed', asy
   await volume.restart({ subjects: { kind: 'email' } });
   expect(await volume.store.database.read((sql) => sql.texts('SELECT subject FROM subjects'))).toEqual(['bob@x.org']);
 });
+
+test('C4: under a declared kind of codes, another spelling of an address is only a near one', async () => {
+  const volume = await aRestorableStore({ subjects: { kind: 'code' } });
+  const names = ['shop+1@gmail.com', 'shop+2@gmail.com', 'Pat@x.org'];
+  const bring = (...more: string[]) => fill(volume.store, more.map(bought), more.map(granted));
+  const erase = (name: string) => eraseForOwner(volume.store, name, () => undefined);
+  const held = () => volume.store.database.read((sql) => sql.texts('SELECT subject FROM subjects ORDER BY 1'));
+  await bring(...names);
+  expect(await erase('shop+1@gmail.com')).toEqual({ ok: true });
+  expect(await erase('pat@x.org')).toMatchObject({ code: 'ErasureUnconfirmed' });
+  await volume.restart();
+  expect([await volume.consenting(), await held()]).toEqual([['shop+2@gmail.com'], ['Pat@x.org', 'shop+2@gmail.com']]);
+
+  await volume.restore();
+  await erase('SHOP+1@gmail.com');
+  await bring(...names, 'shop+3@gmail.com');
+  expect(await held()).toEqual(['Pat@x.org', 'shop+2@gmail.com', 'shop+3@gmail.com']);
+  expect([await erase('Pat@x.org'), await held()]).toEqual([{ ok: true }, ['shop+2@gmail.com', 'shop+3@gmail.com']]);
+});

@@ -102,7 +102,7 @@ test('B8, C4: all that was confirmed comes back, and nothing that was removed or
   // Three receipts, the tasks of two removed ones, Fay's name and Gil's wallet.
   expect([await files(), await files('data/documents')]).toEqual([7, 3]);
 
-  await restore();
+  await restore({ subjects: undefined });
   expect(await cents(...everybody)).toEqual(['101', '', '400', '600']);
   expect(await Promise.all(everybody.map(vault.recordsOf))).toEqual(before.records);
   expect(await tasks()).toEqual(before.tasks);

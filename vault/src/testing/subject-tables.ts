@@ -57,7 +57,7 @@ const openTables = async (options?: Partial<StoreOptions>) => {
 
 /** Each test is one transaction of `sql`, which the store's own reads and steps can't join. */
 export const rolledBackTables = async () => {
-  const tables = await openTables();
+  const tables = await openTables({ subjects: undefined });
   beforeEach(() => tables.sql.run('BEGIN'));
   afterEach(() => tables.sql.run('ROLLBACK'));
   return tables;

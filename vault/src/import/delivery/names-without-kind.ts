@@ -28,6 +28,6 @@ export const refusalForKind = async (sql: Sql, staged: StagedFile): Promise<Impo
   if (kind === undefined || kind === 'code' || (await holdsSuchNames(sql))) return undefined;
   return new ImportError(
     'SubjectKindMissing',
-    `column ${columnOf(staged, 'subject')} has ${PLURALS[kind]}, and each spelling of one would be another person; add "subjects: { kind: ${kind} }" to the Vault's spec, or "subjects: { kind: code }" to keep each spelling's grants and budget apart`,
+    `column ${columnOf(staged, 'subject')} has ${PLURALS[kind]}, and each spelling of one would be another person; add "subjects: { kind: ${kind} }" to the Vault's spec, or "subjects: { kind: code }" if each spelling is meant to be another person`,
   );
 };

@@ -3,7 +3,15 @@ import { guessSubjectKind, normalizeName, normalizeSubject } from '@scs/ingest';
 import type { Sql } from '../database/database.ts';
 import { isAnyUnnamed, unnamedMatchesSql, withRecordsSql } from '../subjects/aliases.ts';
 import { sameFormSql } from '../subjects/name-forms.ts';
-import { ANY_CASE, nameCodeSql, namesakesOf, namingOf, normalFormOf } from '../subjects/spellings.ts';
+import {
+  ANY_CASE,
+  DECLARES_CODES,
+  declaresCodes,
+  nameCodeSql,
+  namesakesOf,
+  namingOf,
+  normalFormOf,
+} from '../subjects/spellings.ts';
 import { recordErasure, revokeForErasure, type Eraser } from '../subjects/erasures.ts';
 import { appendEntries, appendJournal } from '../journaling/table.ts';
 import { keysOwnedBy } from '../links/key-owners.ts';
@@ -26,7 +34,8 @@ const unnamedAccountsOf = async (sql: Sql, written: string, subjectKey: string):
   if (!(await isAnyUnnamed(sql))) return [];
   const naming = await namingOf(sql);
   const name = normalFormOf(written, naming);
-  const matches = `${unnamedMatchesSql('(SELECT $name AS name)', naming.kind)} WHERE is_own OR ${guessSubjectKind(name) !== 'code'}`;
+  const isCode = guessSubjectKind(name) === 'code' || (await declaresCodes(sql));
+  const matches = `${unnamedMatchesSql('(SELECT $name AS name)', naming.kind)} WHERE is_own OR ${!isCode}`;
   const ids = await sql.texts(`SELECT id FROM ${matches} ORDER BY id`, { name, subjectKey });
   return ids.map((id) => ({ id: BigInt(id), subject: name }));
 };
@@ -38,7 +47,8 @@ const unnamedAccountsOf = async (sql: Sql, written: string, subjectKey: string):
 export const accountsToErase = async (sql: Sql, written: string, subjectKey: string): Promise<readonly Account[]> => {
   const { own } = await namesakesOf(sql, written);
   const same = await sql.rows(
-    `SELECT id, subject FROM subjects WHERE name_code = ${nameCodeSql('$name')} AND ${sameFormSql('subject')} = ${sameFormSql('$name')} ORDER BY id`,
+    `SELECT id, subject FROM subjects WHERE name_code = ${nameCodeSql('$name')} AND ${sameFormSql('subject')} = ${sameFormSql('$name')}
+       AND NOT ${DECLARES_CODES} ORDER BY id`,
     { name: normalizeName(written) },
   );
   const others = same

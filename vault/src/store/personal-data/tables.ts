@@ -51,7 +51,10 @@ export const TABLES: Readonly<Record<TableName, TableDeclaration>> = {
   own_grants: { erasure: BY_ID, export: 'history', restore: 'journal' },
   consent_ends: {
     erasure: BY_ID,
-    export: { select: "usage, strftime(epoch_ms(ends), '%Y-%m-%dT%H:%M:%S.%gZ') AS ends", where: `${OWN} AND ends < ${NEVER}` },
+    export: {
+      select: "usage, strftime(epoch_ms(ends), '%Y-%m-%dT%H:%M:%S.%gZ') AS ends",
+      where: `${OWN} AND ends < ${NEVER}`,
+    },
     restore: 'journal',
   },
   undated_revocations: { erasure: BY_ID, export: BOOKKEEPING, restore: 'backup' },

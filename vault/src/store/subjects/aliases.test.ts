@@ -51,6 +51,7 @@ test.each([
 ])('C4: after %s, revocations and erasures reach the people that the manual names', async (_, happen, known) => {
   const vault = await aRestorableStore();
   await bring(vault, STORED);
+  await vault.restart({ subjects: undefined });
   await happen(vault);
   for (const name of namesFor('revoke')) await revoke(vault, name);
   await revokeByFile(vault, namesFor('file'));
@@ -79,7 +80,7 @@ test('C4: a revocation from before a restore reaches a person who comes after it
 });
 
 test('C4: a waiting erasure also keeps out a person who comes later', async () => {
-  const vault = await aRestorableStore();
+  const vault = await aRestorableStore({ subjects: undefined });
   await bring(vault, ['ann']);
   await vault.restore();
   await vault.store.erase('bob@x.org');

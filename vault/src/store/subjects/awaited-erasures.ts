@@ -12,7 +12,7 @@ import type { Sql } from '../database/database.ts';
 import { appendJournal } from '../journaling/table.ts';
 import { lastAccount, subjectHashSql } from './accounts.ts';
 import { isAnyUnnamed } from './aliases.ts';
-import { namingOf, normalFormOf } from './spellings.ts';
+import { declaresCodes, namingOf, normalFormOf } from './spellings.ts';
 
 export const AwaitedErasure = z.object({ folded: Hex32, lastAccount: z.bigint() });
 export const recordAwaitedErasure = (
@@ -26,7 +26,9 @@ export const recordAwaitedErasure = (
  * number, never waits: it takes the code as written, so the account's own hash finds it.
  */
 export const mustErasureWait = async (sql: Sql, written: string): Promise<boolean> =>
-  (await isAnyUnnamed(sql)) && guessSubjectKind(normalFormOf(written, await namingOf(sql))) !== 'code';
+  (await isAnyUnnamed(sql)) &&
+  !(await declaresCodes(sql)) &&
+  guessSubjectKind(normalFormOf(written, await namingOf(sql))) !== 'code';
 
 export const awaitErasure = async (sql: Sql, written: string, subjectKey: string): Promise<void> => {
   if (!(await mustErasureWait(sql, written))) return;
@@ -40,7 +42,7 @@ export const awaitErasure = async (sql: Sql, written: string, subjectKey: string
 
 /** Returns the names that have come back, and that an erasure has waited for. */
 export const namesToErase = async (sql: Sql): Promise<readonly string[]> =>
-  (await sql.hasRows('awaited_erasures'))
+  (await sql.hasRows('awaited_erasures')) && !(await declaresCodes(sql))
     ? sql.texts(
         `SELECT DISTINCT subject FROM awaited_erasures w JOIN aliases a USING (folded) JOIN subjects USING (id)
            WHERE a.id <= w.last_account AND NOT EXISTS (FROM erasures e WHERE e.id = a.id AND e.sequence > w.sequence)`,

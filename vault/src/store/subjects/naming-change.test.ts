@@ -37,7 +37,7 @@ test.each<[string, object, SubjectNaming, string[]]>([
   await insert({ spellings: "SELECT id, subject, 'earlier', false FROM subjects" });
   await useNaming(store, naming);
   expect(await lines('SELECT id, name FROM spellings')).toEqual(spellings);
-  expect(await savedNaming(sql)).toEqual({ ...naming, formerAccounts: 1, rules: NAMING_RULES });
+  expect(await savedNaming(sql)).toMatchObject({ ...naming, formerAccounts: 1, rules: NAMING_RULES });
   expect(await journaled()).toEqual([]);
 });
 

@@ -85,17 +85,19 @@ interface Store {
  * Adopts the naming. Runs at each start, and costs a pass over the subjects only if naming or rules
  * have changed.
  */
-export const useNaming = async (store: Store, naming = CODES): Promise<void> => {
+export const useNaming = async (store: Store, declared?: SubjectNaming): Promise<void> => {
+  const naming = declared ?? CODES;
+  const declaresCodes = declared?.kind === 'code' || undefined;
   const { subjectKey } = store.keys;
   const { saved, hasSubjects } = await store.database.read(async (sql) => ({
     saved: await savedNaming(sql),
     hasSubjects: await sql.hasRows('subjects'),
   }));
   const isSameNaming = saved?.kind === naming.kind && saved.countryCode === naming.countryCode;
-  if (isSameNaming && saved.rules === NAMING_RULES) return;
+  if (isSameNaming && saved.rules === NAMING_RULES && saved.declaresCodes === declaresCodes) return;
   const save = async (sql: Sql): Promise<void> => {
     const formerAccounts = saved?.formerAccounts ?? Number(await lastAccount(sql));
-    return saveNaming(sql, { ...naming, formerAccounts });
+    return saveNaming(sql, { ...naming, formerAccounts, declaresCodes });
   };
   const keepsSpellings = !hasSubjects || (isSameNaming && naming.kind === 'code');
   if (keepsSpellings) return store.database.write(save);

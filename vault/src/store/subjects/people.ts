@@ -14,7 +14,7 @@ import type { Sql } from '../database/database.ts';
 import { lastAccount, subjectHashSql, type AccountRange } from './accounts.ts';
 import { isAnyErased } from './erasures.ts';
 import { IS_NO_CODE, sameFormSql } from './name-forms.ts';
-import { ANY_CASE, nameCodeSql, respell, savedNaming } from './spellings.ts';
+import { ANY_CASE, declaresCodes, nameCodeSql, respell, savedNaming } from './spellings.ts';
 
 /** Subjects are processed in partitions of about this size, to bound memory. */
 const SUBJECTS_PER_PARTITION = 2_000_000;
@@ -115,7 +115,8 @@ export const IS_TWIN_OF_ERASED = `NOT ${IS_NO_CODE} AND (EXISTS (FROM ${RENAMED_
  */
 const matchErasedCase = async (sql: Sql, { subjectKey }: Matching): Promise<void> => {
   if (!(await isAnyErased(sql))) return;
-  const forms = `if(${IS_NO_CODE}, list_distinct([lower(name), ${sameFormSql('name')}]), ['${ANY_CASE}' || lower(name)])`;
+  const same = (await declaresCodes(sql)) ? 'name' : sameFormSql('name');
+  const forms = `if(${IS_NO_CODE}, list_distinct([lower(name), ${same}]), ['${ANY_CASE}' || lower(name)])`;
   const unknown = `(FROM ${NORMALIZED} ANTI JOIN known USING (written))`;
   await sql.run(
     `INSERT INTO known SELECT written, if(${IS_NO_CODE}, name, NULL), ${RANK.other}, id FROM (SELECT *, unnest(${forms}) AS form FROM ${unknown})

@@ -31,6 +31,8 @@ const SavedNaming = SubjectNaming.extend({
    * The accounts up to this ID may have the name that release 4 gave them (docs/design/imports.md, "Phone numbers").
    */
   formerAccounts: z.int().optional(),
+  /** The manifest says `kind: code`. A Vault without a kind also stores its names as codes. */
+  declaresCodes: z.literal(true).optional(),
 });
 type SavedNaming = z.infer<typeof SavedNaming>;
 export const saveNaming = (sql: Sql, naming: SavedNaming): Promise<void> =>
@@ -43,6 +45,9 @@ export const savedNaming = async (sql: Sql): Promise<SavedNaming | undefined> =>
   const [row] = await sql.rows('SELECT decode(value) AS naming FROM meta WHERE key = $key', { key: NAMING_KEY });
   return row && SavedNaming.parse(JSON.parse(String(row['naming'])));
 };
+/** Holds if the owner has declared that names are codes. Two spellings of an address may then be two people. */
+export const DECLARES_CODES = `EXISTS (FROM meta WHERE key = '${NAMING_KEY}' AND contains(decode(value), '"declaresCodes":true'))`;
+export const declaresCodes = async (sql: Sql): Promise<boolean> => (await savedNaming(sql))?.declaresCodes === true;
 /** Returns the naming as the manifest has it. */
 export const namingOf = async (sql: Sql): Promise<SubjectNaming> =>
   SubjectNaming.parse((await savedNaming(sql)) ?? CODES);

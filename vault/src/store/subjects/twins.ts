@@ -3,7 +3,7 @@
  * other's no (rule C4; docs/design/imports.md, "Twins"). `twin-search.ts` finds them, and `wishes.ts` reads the wishes.
  *
  * Twins share a key, which is a keyed hash of a form of their names (`name-forms.ts`):
- * - A *same* key, with `=`, means one person.
+ * - A *same* key, with `=`, means one person. Where the owner has declared codes, it counts as a near key.
  * - A *near* key, with `~`, may mean two. A no is heard by it only if its origin has no records.
  *
  * `name_keys` has the keys of the twins, and of everybody who has said no, because her twin may come after her name has
@@ -15,13 +15,14 @@ import { parseListed } from '../journaling/listed-rows.ts';
 import { subjectHashSql } from './accounts.ts';
 import { STILL_ERASED } from './erasures.ts';
 import { nearFormSql, sameFormSql } from './name-forms.ts';
+import { DECLARES_CODES } from './spellings.ts';
 
 const keySql = (sign: '=' | '~', form: string): string =>
   `'${sign}' || left(${subjectHashSql(`'${sign}' || ${form}`)}, 16)`;
 /** Each of these needs the parameter `$subjectKey`. */
 export const sameKeySql = (name: string): string => keySql('=', sameFormSql(name));
 export const nearKeySql = (name: string): string => keySql('~', nearFormSql(name));
-const IS_SAME = "starts_with(key, '=')";
+const IS_SAME = `(starts_with(key, '=') AND NOT ${DECLARES_CODES})`;
 export const NameKey = z.string().regex(/^[=~][0-9a-f]{16}$/);
 
 export const keysOfName = (sql: Sql, name: string, subjectKey: string): Promise<readonly string[]> =>

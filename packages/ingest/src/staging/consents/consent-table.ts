@@ -295,5 +295,7 @@ export const stageConsents = (sql: Sql, table: FileTable, reading: ConsentReadin
     const notes = [...table.notes, ...consentNotes(absent, counts), ...unreadableTimeNotes(odd)];
     const staged = await stageDecisions(sql, { ...table, notes }, reading, subject);
     const hasEnds = reading.mapping.revokedAt?.some((column) => cells.has(column));
-    return hasEnds ? { ...staged, ends: '(SELECT number, usage, ends, is_only_end, ended_since FROM decisions)' } : staged;
+    return hasEnds
+      ? { ...staged, ends: '(SELECT number, usage, ends, is_only_end, ended_since FROM decisions)' }
+      : staged;
   });
