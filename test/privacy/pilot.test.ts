@@ -58,7 +58,7 @@ const TRUTH = [500, 0, 0];
 const DAY_MS = 86_400_000;
 const WITHOUT_PROFILE = aGenesis({ policy: aPilot().policy });
 
-const asking = (epsilon: string): TaskBuilder => aTask().query('coffee').epsilon(epsilon);
+const asking = (epsilon: string): TaskBuilder => aTask().asking().query('coffee').epsilon(epsilon);
 
 afterEach(() => vi.useRealTimers());
 
