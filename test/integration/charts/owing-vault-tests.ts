@@ -32,7 +32,7 @@ test('a Vault that owes nothing goes at once, and one that owes stays until its 
   await setStatus({ owed: '1.5' });
   for (const target of [VAULT, NAMESPACE])
     await expect.poll(() => refusalToDelete(target), POLL).toMatch(/Vault owing\/people owes .* spec.retired/);
-  expect(await refusalToDelete(['namespace', 'elsewhere'])).toBe('');
+  expect(await refusalToDelete(['namespace', 'birch'])).toBe('');
 
   await setStatus({ state: 'Retired', owed: '0', hasProofs: true });
   const refusal = await refusalToDelete(VAULT);

@@ -8,6 +8,8 @@ import { saveNaming } from './spellings.ts';
 import { eraseAccount, eraseSubject } from '../personal-data/erase.ts';
 
 const { sql, insert, lines, addSubjects, addRecords, journaled } = await rolledBackTables();
+/** An erasure also journals the keyed hashes by which it reaches other spellings. */
+const besideTwins = async () => ((await journaled()) as { kind: string }[]).filter(({ kind }) => kind !== 'twins');
 
 test.each([
   ["(1, 'marketing', true, 5), (1, 'marketing', false, 4)", ['1']],
@@ -110,7 +112,7 @@ describe('C4: an erasure', () => {
     expect(await erase('ann')).toBe(true);
     expect(await lines('FROM erasures')).toEqual([`1 1 ${time} 0`]);
     const hashes = ['ann', 'in any case: ann'].map(hashOf);
-    expect(await journaled()).toEqual([{ kind: 'erase', account: 1n, time, hashes, by: 'operator' }]);
+    expect(await besideTwins()).toEqual([{ kind: 'erase', account: 1n, time, hashes, by: 'operator' }]);
   });
 
   test('of a stranger or of a code in another letter case is kept, without the name', async () => {
@@ -137,7 +139,7 @@ describe('C4: an erasure', () => {
   test('finds an account that a restore left without its name, and journals its linked keys', async () => {
     await insert({ accounts: `(1, '${hashOf('ann')}')`, nameless: 'FROM accounts', key_owners: "('orders', -7, 1)" });
     expect(await erase('ann')).toBe(true);
-    expect(await journaled()).toMatchObject([{ account: 1n, keys: [{ domain: 'orders', key: -7n }] }]);
+    expect(await besideTwins()).toMatchObject([{ account: 1n, keys: [{ domain: 'orders', key: -7n }] }]);
     expect(await erase('ann')).toBe(false);
   });
 
