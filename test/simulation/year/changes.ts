@@ -23,7 +23,7 @@ export const peopleWithdraw: YearEvent = async (_, site) => {
 
 export const patientsAreEnrolled: YearEvent = async (_, site) => {
   site.declared.patients += 40;
-  await Promise.all([site.importAll(), site.spec.backup && site.must('backup')]);
+  await Promise.all([site.importAll(), site.backups && site.must('backup')]);
 };
 
 const supplyColumns = async (site: Site): Promise<void> => {

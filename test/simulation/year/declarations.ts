@@ -70,7 +70,7 @@ export const consentFileHasOtherHeading = consentFileBreaks(DAY_MS, (text) => te
 
 /** Returns the name of the newcomers' file. All earlier files are back by then. */
 const loseNewcomers = async (pilot: Pilot, site: Site): Promise<string> => {
-  if (site.spec.backup) await site.must('backup');
+  if (site.backups) await site.must('backup');
   const file = await site.enrol(NEWCOMERS);
   await pilot.loseAndRestore(site);
   for (const missing of await site.missingImports()) if (missing.file !== file) await site.importFile(missing.file);

@@ -46,12 +46,12 @@ export const oldVolumeIsPutBack: YearEvent = async (pilot, site) => {
 
 const loseAndRestore = async (pilot: Pilot, site: Site): Promise<void> => {
   const printed = await pilot.loseAndRestore(site);
-  expect(printed).toMatch(site.spec.backup ? /no missing import/ : /lacks \d+ imports?: patients-\d+.csv/);
+  expect(printed).toMatch(site.backups ? /no missing import/ : /lacks \d+ imports?: patients-\d+.csv/);
   for (const { file } of await site.missingImports()) await site.importFile(file);
 };
 
 export const volumeIsLost: YearEvent = async (pilot, site) => {
-  if (site.spec.backup) await site.must('backup');
+  if (site.backups) await site.must('backup');
   await peopleWithdraw(pilot, site);
   await loseAndRestore(pilot, site);
 };
@@ -117,7 +117,7 @@ export const siteIsDownBetweenRounds = fitThrough(0, async (pilot, site, runRoun
 });
 
 export const volumeIsLostInRound = fitThrough(1, async (pilot, site, runRound) => {
-  if (site.spec.backup) await site.must('backup');
+  if (site.backups) await site.must('backup');
   site.startsSlices = false;
   await runRound(pilot.sites.length - 1, 'released');
   await site.stop();
@@ -128,7 +128,7 @@ export const volumeIsLostInRound = fitThrough(1, async (pilot, site, runRound) =
 
 /** The slice of the old reservation waits for the records, and the round goes on. */
 export const volumeIsRestoredInRound = fitThrough(0, async (pilot, site, runRound) => {
-  if (site.spec.backup) await site.must('backup');
+  if (site.backups) await site.must('backup');
   site.startsSlices = false;
   await runRound(pilot.sites.length - 1, 'released');
   await site.stop();

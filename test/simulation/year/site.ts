@@ -6,6 +6,7 @@ import { mkdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import {
+  backupsOf,
   RESTORE_BACKUP,
   RESTORE_REQUEST,
   tableNotices,
@@ -86,6 +87,10 @@ export class Site {
     return join(this.#folder, name);
   }
 
+  get backups(): VaultSpec['backup'] {
+    return backupsOf(this.spec);
+  }
+
   #writeManifest(): void {
     this.declared.submitters = [this.spec.actors].flat();
     writeFileSync(this.at('spec.json'), JSON.stringify(this.spec));
@@ -123,7 +128,7 @@ export class Site {
   async stop(): Promise<void> {
     const running = this.#process;
     // A real process would end with its backup, and here that would go on beside the next start.
-    if (running && this.spec.backup && this.#health?.ready && this.said === this.#health && this.#isBackupDue())
+    if (running && this.backups && this.#health?.ready && this.said === this.#health && this.#isBackupDue())
       await this.must('backup');
     this.#process = undefined;
     await this.#endPods((key) => key.startsWith('slice'));
@@ -133,7 +138,7 @@ export class Site {
 
   #isBackupDue(): boolean {
     const last = Date.parse(this.#health?.lastBackupTime ?? '') || 0;
-    return Date.now() - last >= HOUR_MS * this.spec.backup!.everyHours;
+    return Date.now() - last >= HOUR_MS * this.backups!.everyHours;
   }
 
   async #leave(...reasons: string[]): Promise<void> {
