@@ -111,7 +111,7 @@ export const aClinic = async (lives: ReadonlyMap<string, Life>) => {
       const { visits, forms } = await letPeopleAct(day);
       const midnight = midnightAfter(Date.now());
       const date = new Date(midnight).toISOString().slice(0, 10);
-      await volume.put(`visits/${date}.csv`, purchasesOf(visits));
+      await volume.put(`visits/${date}.csv`, purchasesOf(visits, `2017-03-0${day + 1}`));
       await volume.put(`forms/${date}.csv`, ['who,usage,state,time', ...forms]);
       const exported = Array.from(crm, (row) => row.join());
       await volume.put(`crm/exported=${date}/all.csv`, ['who,state', ...exported, `visitor-${day},granted`]);

@@ -149,10 +149,7 @@ test.each(histories)('C4: $name, history $n', { timeout: 600_000 }, async ({ fam
       else if (act.where === 'form') form(act.does);
       else await volume.store.consent({ subject, usage: 'marketing', state: act.does, time: now });
     }
-    await volume.put(
-      `sales/${day + 1}.csv`,
-      purchasesOf(sales).map((row) => row.replace('2017-03-01', `2017-04-0${day + 1}`)),
-    );
+    await volume.put(`sales/${day + 1}.csv`, purchasesOf(sales, `2017-04-0${day + 1}`));
     await volume.put(`clinic/${day + 1}.csv`, purchasesOf([neighbours![day]!.names[0]!]));
     const hasVoteEnded = hasClinic && day >= VOTE_ENDS_ON_DAY;
     if (hasVoteEnded) vault.manifest.sources = [SALES, FORMS, CLINIC];

@@ -20,9 +20,9 @@ export const CHANGES_FOLDER = { ...CHANGES, path: 'changes/' };
 /** A file of that folder which each export overwrites, against the manual's advice. */
 export const LATEST_CHANGES = 'changes/latest.csv';
 export const CHANGES_HEADER = 'who,state,time,note';
-export const purchasesOf = (people: readonly string[]): string[] => [
+export const purchasesOf = (people: readonly string[], day = '2017-03-01'): string[] => [
   'subject,purchase.day,purchase.commodity,household.age',
-  ...people.map((name) => `${name},2017-03-01,coffee,25-34`),
+  ...people.map((name) => `${name},${day},coffee,25-34`),
 ];
 
 export const aLoader = (store: VaultStore, folder: string, sources: () => readonly object[]): SourceLoader =>
