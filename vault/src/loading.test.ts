@@ -162,12 +162,20 @@ test('the log has no counts and no rows of revocations', async () => {
 test('the owner sees counts and the rows that were left out, and the log sees neither', async () => {
   await writeFile(join(folder, 'a.csv'), 'subject,purchase.day,op\nann,2017-03-01,D\nbob,never,U\n');
   const log = memoryLogger();
-  const said = [] as string[];
-  const skipping: Source = { ...sources[0]!, mapping: { ...mapping, unmatched: 'skip' } };
-  await aLoader(() => [skipping], log).readAll((line) => void said.push(line));
-  expect(said.join('\n')).toMatch(/1 updates and 1 deletions.*left out: 1 rows, first row 2.*done: 1 rows/s);
+  const readAccepting = async (...accept: string[]) => {
+    const said: string[] = [];
+    const loader = aLoader(() => [{ ...sources[0]!, mapping: { ...mapping, unmatched: 'skip', accept } }], log);
+    await loader.readAll((line) => void said.push(line));
+    return { said: said.join('\n'), status: loader.problem?.message };
+  };
+  const refused = await readAccepting();
+  expect(refused.said).toMatch(/1 updates and 1 deletions.*accept: \["change-log:op"\]/s);
+  expect(refused.status).toContain('its updates and deletions');
+  expect(refused.said + JSON.stringify(log.lines)).not.toContain('storing');
+  const accepted = await readAccepting('change-log:op');
+  expect(accepted.said).toMatch(/storing 1 rows.*left out: 1 rows, first row 2.*done: 1 rows/s);
   const logged = JSON.stringify(log.lines);
-  expect(logged).toMatch(/a.csv: reading the file.*storing rows.*its updates and deletions.*a.csv: done: rows/);
+  expect(logged).toMatch(/a.csv: reading the file.*FileInDoubt.*storing rows.*a.csv: done: rows/);
   expect(logged).not.toMatch(/\d|left out/);
 });
 

@@ -46,7 +46,13 @@ test('records come in once, whatever the file is called; progress says what happ
     rows: 0n,
   });
   expect(await count(`records/${DOMAIN}`)).toBe(2n);
-  expect(lines).toEqual(['reading the file', 'checking columns and values', 'storing 2 rows', 'done: 2 rows']);
+  expect(lines).toEqual([
+    'reading the file',
+    'checking columns and values',
+    'checking against the stored data',
+    'storing 2 rows',
+    'done: 2 rows',
+  ]);
 });
 
 test.each`
@@ -173,7 +179,7 @@ test('B8: a file that changes while it is read is refused whole: what is stored 
   const file = { path: await parquetOf(store, GOOD), format: 'parquet' as const };
   const other = await parquetOf(store, GOOD.replace("'ann'", "'eve'"));
   const change = (line: string): void => {
-    if (line.startsWith('storing')) renameSync(other, file.path);
+    if (line.startsWith('checking against')) renameSync(other, file.path);
   };
   await expect(importRecords(store, DOMAIN, file, change)).rejects.toMatchObject({ code: 'FileChanged' });
   expect([await count(`records/${DOMAIN}`), await count('subjects'), await count('imports')]).toEqual([0n, 0n, 0n]);

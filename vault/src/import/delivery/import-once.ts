@@ -46,8 +46,13 @@ import { refusalForKind } from './names-without-kind.ts';
 import { identifyStaged } from './staged-people.ts';
 
 /** The words with which an import's progress says that each of its steps begins. */
-export const IMPORT_STEPS = ['reading the file', 'checking columns and values', 'storing'] as const;
-const [READING, CHECKING, STORING] = IMPORT_STEPS;
+export const IMPORT_STEPS = [
+  'reading the file',
+  'checking columns and values',
+  'checking against the stored data',
+  'storing',
+] as const;
+const [READING, CHECKING_FILE, CHECKING_AGAINST_STORE, STORING] = IMPORT_STEPS;
 
 /** Collects the CSV rows that were skipped because they have the wrong number of cells. */
 class RaggedRows {
@@ -270,7 +275,7 @@ const importInTransaction = async (sql: Sql, table: FileTable, attempt: Attempt)
     return { result: NOTHING, notes: [] };
   }
 
-  progress(CHECKING, { ...LOGGED, step: 1 });
+  progress(CHECKING_FILE, { ...LOGGED, step: 1 });
   // Only a command can bring lost files back out of order. A source reads them in order.
   const missing = origin ? [] : await missingImports(sql, [domain]);
   const returning = missing.find(({ digest }) => digest === seen.digest);
@@ -296,7 +301,7 @@ const importInTransaction = async (sql: Sql, table: FileTable, attempt: Attempt)
   if (refusal) return refuse(attempt, step, withAllCauses(refusal));
   await commit?.(sql);
 
-  progress(`${STORING} ${staged.rows} rows`, { logged: `${STORING} rows`, step: 2 });
+  progress(CHECKING_AGAINST_STORE, { ...LOGGED, step: 2 });
   const versions = await allRecordVersions(sql);
   const loaded = await loadThroughGate(attempt, step, ofFile).catch((error: unknown) =>
     Promise.reject(withAllCauses(error)),
@@ -307,6 +312,8 @@ const importInTransaction = async (sql: Sql, table: FileTable, attempt: Attempt)
   const accepted = await reportImport(step, request, { ...loaded, notes }, delivery);
   if (request.kind === 'records') await listUncoveredSince(sql, versions);
   if (returning) await assertReturnsInOrder(sql, returning, delivery.corrects);
+  // Only the commit remains. Any earlier, the owner could read this of a file that is then refused.
+  progress(`${STORING} ${staged.rows} rows`, { logged: `${STORING} rows`, step: 3 });
   return accepted;
 };
 
