@@ -43,7 +43,8 @@ const startWriters = async (endpoint: string, folder: string, cleanup: AsyncDisp
 type Given = { readonly mapping?: object } & Record<string, unknown>;
 const sourceOf = (given: Given): Source => {
   const attributes = [{ attribute: 'purchase.commodity', column: 'product' }];
-  const mapping = { subject: 'customer', producer: PRODUCER, attributes, ...given.mapping };
+  // The demo's table lists none of the made-up products, and would refuse more than a few of them.
+  const mapping = { subject: 'customer', producer: PRODUCER, attributes, dropOutside: ['category'], ...given.mapping };
   return Source.parse('consents' in given ? given : { domain: DOMAIN, ...given, mapping });
 };
 
