@@ -28,7 +28,11 @@ const SHOPS = `postgresql://reader:secret@127.0.0.1:${server.port}/postgres`;
 
 test.each([
   ['SELECT count(DISTINCT subject) FROM orders', 900],
-  ["SELECT sum(total) FROM orders JOIN customers USING (shop_id, customer_id) WHERE segment = 'b'", 12_000],
+  [
+    `SELECT sum(total) FROM orders JOIN customers USING (shop_id, customer_id)
+      WHERE segment = 'b' AND "deletedAt" IS NULL`,
+    9000,
+  ],
 ])('the whole key answers %s', async (statement, truth) => {
   const { truths, said } = await tried([SHOPS], statement);
   expect(truths, said).toEqual([truth]);
