@@ -67,7 +67,7 @@ export const aWorldOfEnterprises = (
 };
 
 /** A task that a thousand Vaults have the budget for. */
-export const aWideTask = (): TaskBuilder => aTask().epsilon('0.02').maxFee('2000');
+export const aWideTask = (): TaskBuilder => aTask().asking().epsilon('0.02').maxFee('2000');
 
 /** So many releases on TDX nearly fill a proposer's block. */
 const COMMANDS_A_BLOCK = 150;

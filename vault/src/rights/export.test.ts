@@ -33,7 +33,9 @@ const as = async (subject: string, path: string): Promise<Answered> =>
 const muchOf = async (subject: string, count: number): Promise<void> => {
   const records = `SELECT '${subject}' AS subject, DATE '2017-03-01' AS "purchase.day", 'c' || i AS "purchase.commodity", NULL::VARCHAR AS "household.age",
     '${PRODUCER}' AS producer FROM range(${count - 1}) t(i)`;
-  await importRecords(store, DOMAIN, { path: await parquetOf(store, records), format: 'parquet' }, () => undefined);
+  await importRecords(store, DOMAIN, { path: await parquetOf(store, records), format: 'parquet' }, () => undefined, {
+    preset: { accept: ['beyond-record-cap'] },
+  });
   const account = `(SELECT id FROM subjects WHERE subject = '${subject}')`;
   const many = `range(1, ${LISTED + 1}) t(i)`;
   await store.write('learn', async (sql) => {
