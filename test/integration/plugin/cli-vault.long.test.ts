@@ -220,7 +220,7 @@ test('C4: erase asks, and answers', async () => {
 });
 
 test('a file needs no table, takes its mapping as YAML, and brings one ground of consent', async () => {
-  await writeFile(at('guests.csv'), 'guest,purchase.commodity\ngil,tea\n');
+  await writeFile(at('guests.csv'), 'guest,purchase.commodity,purchase.day\ngil,tea,2017-03-01\n');
   await writeFile(at('mapping.yaml'), `mapping:\n  producer: "${PRODUCER}"\n`);
   const args = ['-f', at('guests.csv'), '--mapping', at('mapping.yaml'), '--subject', 'guest', '--grant', 'analytics'];
   expect((await vault('import', args)).err).toContain('--grant needs --basis');
