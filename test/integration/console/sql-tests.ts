@@ -61,7 +61,7 @@ WHERE purchase_day BETWEEN '2017-01-01' AND '2017-12-31' AND product_group = 'co
 
     await write('SELECT');
     await activate(page.getByRole('link', { name: 'Proof and fee' }));
-    await card('Buyers').locator('svg').waitFor();
+    await card('Buyers').locator('svg:not(.mark)').waitFor();
     await expectText(page.locator('h1'), 'Buyers · Sales');
     await expectText(card('Fee'), /^Fee (Not charged|[\d.]+ SYM, for 2 Tasks)$/);
     await expectUsable('question');
@@ -93,7 +93,7 @@ WHERE purchase_day BETWEEN '2017-01-01' AND '2017-12-31' AND product_group = 'co
     await expectText(card('Filters'), /Misspelt is left out.*Did you mean spend/s);
     expect(await page.getByLabel('To', { exact: true }).inputValue()).toBe('2017-03-31');
     await activate(button('Ask for at most'));
-    await card('Buyers').locator('svg').waitFor();
+    await card('Buyers').locator('svg:not(.mark)').waitFor();
     await expectText(page, /Dashboard, 2017-01-01 to 2017-03-31.*At a glance\s.*Households.*Dollars/s);
     await expectUsable('dashboard');
     const [name = '', ...others] = (await namesLike('sql-')).filter((one) => !earlier.includes(one)).toSorted();
@@ -105,7 +105,7 @@ WHERE purchase_day BETWEEN '2017-01-01' AND '2017-12-31' AND product_group = 'co
     await expectText(file, /^Dashboard, 2017-01-01 to 2017-03-31.*<img src=x>.*suppressed.*checks hold/s);
     expect([
       await file.locator('script, img, link').count(),
-      await card('Buyers', file).locator('svg').count(),
+      await card('Buyers', file).locator('svg:not(.mark)').count(),
     ]).toEqual([0, 1]);
     await expectUsable('saved', file);
     const sealed = await file.locator('a[download]').getAttribute('href');
