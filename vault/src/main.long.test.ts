@@ -14,6 +14,7 @@ import { encodeGenesis, type Genesis } from '@scs/protocol/governance';
 import { RulesReport } from '@scs/protocol/resources';
 import { encodeSqlPlan } from '@scs/protocol/sql';
 import { planOf, scan } from '@scs/protocol/testing/sql/sql.ts';
+import { cataloguePin } from '@scs/protocol/rules';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import {
@@ -177,7 +178,7 @@ test('serves its enterprise only, takes records and consents, tells a subject, a
   expect(JSON.parse(view.out)).toMatchObject({
     ok: true,
     history: [{ state: 'granted' }, { state: 'revoked' }],
-    records: { 'retail.purchase': [{ 'purchase.day': '2017-03-01', 'purchase.commodity': 'coffee' }] },
+    records: { 'retail.purchase': [{ 'purchase.day': '2017-03-01', 'purchase.commodity': 'COFFEE' }] },
   });
   const key = ['key', '--subject', 'ann', '--key', 'ab'.repeat(32)];
   expect(await finished(run(key))).toMatchObject({ code: 0 });
@@ -213,7 +214,8 @@ test("C5: the serving process seals a submitter's rule, and takes its owners' de
   const own = clientOf('alder');
   try {
     await expect.poll(() => fetched('/readyz'), { timeout: 150_000 }).toBe(200);
-    const planned = { sql: 'SELECT', sqlPlan: encodeSqlPlan(planOf([scan('age_group')])) };
+    const sqlPlan = encodeSqlPlan(planOf([scan('age_group')]));
+    const planned = { sql: 'SELECT', sqlPlan, catalogue: cataloguePin(genesis.catalogue, [sqlPlan]) };
     const decision = { kind: 'add', submitter: actor, usage: 'marketing', parameters: [], planned };
     expect(await finished(run(['decide'], Buffer.from(JSON.stringify(decision))))).toMatchObject({ code: 0 });
     const note = async () => {
