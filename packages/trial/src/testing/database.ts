@@ -72,7 +72,7 @@ const inMicromoles =
     row['test'] === 'creatinine' ? { ...row, value: Math.round(884 * Number(row['value'])) / 10, unit } : row;
 
 const OF_VISITS = /visit_id matches .* rows|visit_id of labs .* no value is in/;
-const OF_PEOPLE = /patient_id matches .* rows/;
+const OF_PEOPLE = /patient_id matches .* rows|subjects differ only in zeros/;
 const OF_DATES = /seen.* (text|date)/;
 
 export const DAMAGES: Readonly<Record<string, Damage>> = {
