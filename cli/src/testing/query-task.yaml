@@ -12,12 +12,12 @@ spec:
     domain: retail.purchase
     where:
       - { attribute: product_group, in: [coffee] }
-      - { attribute: purchase_day, from: '2017-10-04', until: '2018-01-02' }
+      - { attribute: purchase_day, from: "2017-10-04", until: "2018-01-02" }
     count: subjects
     groupBy: age_group
   privacy:
-    epsilon: '0.5'
+    epsilon: "0.5"
     minimumResultCardinality: 20
   coordination:
     quorum: all
-  maxFee: '10'
+  maxFee: "10"
