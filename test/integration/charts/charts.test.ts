@@ -407,9 +407,9 @@ if (LONG_RUN)
     const secrets = '/api/v1/namespaces/alder/secrets';
     await api.send('POST', secrets, { metadata: { name: 'scs-agent-keys' }, stringData: { 'actor.key': 'money' } });
     const upgrade = helm.install('agent', 'scs-enterprise', plane.kubeconfig, { namespace: 'alder' });
-    await expect(upgrade.finally(() => api.send('DELETE', `${secrets}/scs-agent-keys`))).rejects.toThrow(
-      'no agent.key',
-    );
+    const outcome = await upgrade.catch(String);
+    await api.send('DELETE', `${secrets}/scs-agent-keys`);
+    expect(outcome).toContain('no agent.key');
   });
 
 describe('removal', () => {
