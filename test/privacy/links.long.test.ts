@@ -81,7 +81,8 @@ const exactRun = async (files: Record<ShopTable, string[]>, imports: readonly Sh
   await using ending = new AsyncDisposableStack();
   const { folder } = ending.adopt(await aFolder(), ({ remove }) => remove());
   const store = ending.adopt(await openStore(folder, { vault: OURS, ...SHOP }), (open) => open.close());
-  for (const table of imports) await bring(store, table, files[table].join(' '));
+  const clamping = { preset: { clampOutside: ['quantity'] } };
+  for (const table of imports) await bring(store, table, files[table].join(' '), table === 'line' ? clamping : {});
   for (const person of [ANN, ...OTHERS]) await say(store, person, 'granted');
   const world = new World(aGenesis({ catalogue: SHOP.catalogue }));
   const { publicKey, noiseKeyCommitment } = store.keys;
