@@ -16,7 +16,8 @@ import { chainIdOf } from '../governance/chain.ts';
 
 export type AdmitCommand = Extract<Command, { type: 'task.admit' }>;
 
-const [FIRST_DAY, END_DAY] = ['2017-10-04', '2018-01-02'];
+const FIRST_DAY = '2017-10-04';
+const END_DAY = '2018-01-02';
 
 /** Counts the buyers of a product group in 90 days, by age. The three cells are those of `aCatalogue()`. */
 const buyersInSql = (group: string): Pick<TaskSpec, 'sql' | 'sqlPlan'> => {

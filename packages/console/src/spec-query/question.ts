@@ -70,7 +70,8 @@ const planOfAudience = async (
   { genesis }: ConsoleGroupView,
 ): Promise<Pick<Terms, 'sqlPlan'>> => {
   if (sql === undefined || !audience) return {};
-  const [postgres, today] = [await loadPostgres(), todayOf(undefined, settings.now())];
+  const postgres = await loadPostgres();
+  const today = todayOf(undefined, settings.now());
   return {
     sqlPlan: planAudience({ text: sql, name: SOURCE_NAME }, audience, genesis.catalogue, postgres, today).sqlPlan,
   };
