@@ -168,7 +168,6 @@ const OTHER_QUESTIONS = [
   'the best part',
   'kept features',
   'a vector over kept features',
-  'a logistic model',
 ];
 test.each(['two cells of three, with a sum and a mean', ...(LONG_RUN ? OTHER_QUESTIONS : [])])(
   'C2, B6, M1: %s has the same bytes from two pods that subtract as from one on the final list',

@@ -45,7 +45,7 @@ beforeEach(vaultOf);
 const settle = (uid: string, of = context): Promise<void> =>
   new TaskFollower({ ...of, masters, log: silent }).reconcile(masters.world.task(uid));
 const reserved = async (of = context): Promise<string> => {
-  const uid = masters.world.submit(aTask());
+  const uid = masters.world.submit(aTask().asking());
   await settle(uid, of);
   return uid;
 };
