@@ -129,8 +129,8 @@ topics:
           Read the message of `kubectl describe task NAME`, whose reason has its heading on this page. If the signer
           runs and can't be read, `networkPolicy.metricsFrom` does not name your Prometheus.
       BudgetHeldBack:
-        cause: The Task would take budget that is held back for the signer's schedules.
-        fix: Wait for the renewal, or ask with the budget that the message names.
+        cause: The Task would take budget that is held back for the signer's schedules, or for questions that have begun.
+        fix: Wait for the time or the answers that the message names, or ask with the budget that it names.
       SignerLimitExceeded:
         cause: The Task's fee or privacy budget is above a limit of the signer.
         fix: Lower it, or raise the chart value that the message names.

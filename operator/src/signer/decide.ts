@@ -49,7 +49,7 @@ const save = (record: QuestionRecord, before: QuestionRecord | undefined): Actio
   before,
 });
 
-const newRecord = (task: AppliedTask): QuestionRecord => ({
+export const newRecord = (task: AppliedTask): QuestionRecord => ({
   version: 1,
   id: idOf(task),
   namespace: task.metadata.namespace!,

@@ -56,6 +56,40 @@ test('it answers an applied Task, and sends no request once it has stopped', asy
   expect(signer.requests).toEqual([]);
 });
 
+test('Tasks that arrive together share the day', async () => {
+  const signer = new TestSigner();
+  await start(signer);
+  const names = ['a', 'b', 'c', 'd'];
+  for (const name of names) signer.apply({}, name);
+  await turn();
+  const isLimited = (name: string): boolean => signer.shown(name) === 'Reconciling DailyLimitReached';
+  expect([names.filter(isLimited).length, signer.masters.signatures]).toEqual([2, 2]);
+});
+
+test('an answer is delivered while more Tasks wait to be signed than there are workers, and then each is signed', async () => {
+  const signer = new TestSigner({ SCS_MAX_EPSILON_PER_DAY: undefined, SCS_MAX_FEE_PER_DAY: '9999' });
+  const { pass } = await start(signer);
+  const small = { privacy: { budget: '1%' } };
+  signer.apply(small);
+  await turn();
+
+  const planned = Promise.withResolvers<void>();
+  const sign = signer.masters.sign.bind(signer.masters);
+  vi.spyOn(signer.masters, 'sign').mockImplementation((...asked) => planned.promise.then(() => sign(...asked)));
+  for (let index = 0; index < 20; index++) signer.apply(small, `waiting-${index}`);
+  await turn();
+  signer.masters.show(COMPLETED);
+  await pass(1);
+  expect([signer.shown(), signer.masters.signatures]).toEqual(['Ready Answered', 1]);
+
+  // Its turn must go on to the next.
+  signer.deleteTask('waiting-5');
+  await turn();
+  planned.resolve();
+  await turn();
+  expect(signer.masters.signatures).toBe(20);
+});
+
 test('it leaves signed Tasks and other namespaces alone', async () => {
   const signer = new TestSigner();
   const signed = signer.apply({ authorization: { signature: 'ab' } });

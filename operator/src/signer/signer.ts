@@ -1,14 +1,14 @@
 /** Runs the signer's loops: it watches the applied Tasks, their answers, and its policy. */
 import { hostname } from 'node:os';
 import { GROUP, isUnsigned, QUESTION_LABEL } from '@scs/protocol/resources';
-import { ConcurrencyLimiter, errorFields } from '@scs/runtime';
+import { errorFields } from '@scs/runtime';
 import { createEventRecorder } from '../kube/events.ts';
 import type { Health } from '../kube/health.ts';
 import { startInformer, type Informer } from '../kube/informer.ts';
 import * as kinds from '../kube/kinds.ts';
 import { informerMetrics, queueMetrics } from '../kube/metrics.ts';
 import type { Secret } from '../kube/objects.ts';
-import { createWorkQueue } from '../kube/work-queue.ts';
+import { createWorkQueue, type WorkQueue } from '../kube/work-queue.ts';
 import type { AppliedTask } from './applied-task.ts';
 import type { SignerContext } from './context.ts';
 import { checkInTurns } from './finished-tasks.ts';
@@ -17,10 +17,14 @@ import { Records } from './records.ts';
 import { reportMetrics } from './schedule/metrics.ts';
 import { Pools } from './schedule/pools.ts';
 import { taskNameOf } from './secret.ts';
+import { Turns } from './spending/turns.ts';
 import { reconcileTask } from './task-reconciler.ts';
 
 const STUCK_MS = 600_000;
 const POLICY_POLL_MS = { ready: 5_000, unready: 1_000 };
+
+const isAsked = ({ spec, metadata }: AppliedTask): boolean =>
+  isUnsigned(spec) && metadata.deletionTimestamp === undefined;
 
 /** The cache needs only enough of a signed Task to tell that it is one. */
 const withoutSignedContent = (task: AppliedTask): AppliedTask => {
@@ -102,17 +106,20 @@ export const runSigner = async (
     signal,
     waiting: new Map(),
     finished: new Set(),
-    signing: new ConcurrencyLimiter(1),
+    tasks: () => tasks.list().filter(isAsked),
+    turns: new Turns((name) => void queue.add(name)),
+    newcomers: new Map(),
   };
-  const queue = createWorkQueue<string>({
+  const queue: WorkQueue<string> = createWorkQueue<string>({
     concurrency: 8,
     observer: queueMetrics(health.registry, 'signer'),
     clock,
     logger,
     reconcile: (name) => {
       const task = tasks.get(config.taskNamespace, name);
-      const isAsked = task && isUnsigned(task.spec) && task.metadata.deletionTimestamp === undefined;
-      return reconcileTask(context, name, isAsked ? task : undefined);
+      return reconcileTask(context, name, task && isAsked(task) ? task : undefined).finally(() =>
+        context.turns.pass(name),
+      );
     },
   });
   const tasks: Informer<AppliedTask> = startInformer<AppliedTask>({

@@ -341,18 +341,6 @@ describe('limits of 20 SYM for a Task and 25 for a day', () => {
     expect(signer.masters.signatures).toBe(shown === WAITING ? 1 : 0);
   });
 
-  test('Tasks that arrive together share the day', async () => {
-    const signer = new TestSigner();
-    const shown = await Promise.all(['a', 'b', 'c', 'd'].map((name) => signer.ask({}, name)));
-    expect([shown.toSorted(), signer.masters.signatures]).toEqual([[LIMITED, LIMITED, WAITING, WAITING], 2]);
-  });
-
-  test('an answer is delivered while another question is planned', async () => {
-    const signer = await signerAt('running', ['result']);
-    await signer.context.signing.run(() => signer.reconcile());
-    expect(signer.shown()).toBe(READY);
-  });
-
   test('a question counts once, for a day from its last step, even if it is deleted', async () => {
     const signer = new TestSigner();
     await signer.ask({ ...SUM, maxFee: '20' });

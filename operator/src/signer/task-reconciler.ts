@@ -15,6 +15,7 @@ import { prune } from './pruning.ts';
 import type { QuestionRecord } from './records.ts';
 import { decideRequeue } from './requeue.ts';
 import { shareStatus } from './schedule/review.ts';
+import { NotItsTurn } from './spending/turns.ts';
 import { accountOf, isShownReady, statusOf, type Account } from './status.ts';
 import { allSteps } from './steps.ts';
 
@@ -67,8 +68,11 @@ interface Outcome {
   readonly account?: Account;
 }
 
-/** Goes on until the question must wait. A lasting error becomes progress for the status. */
-const reconcileQuestion = async (context: SignerContext, task: AppliedTask): Promise<Outcome> => {
+/**
+ * Goes on until the question must wait. A lasting error becomes progress for the status. Returns undefined if it waits
+ * for its turn to sign.
+ */
+const reconcileQuestion = async (context: SignerContext, task: AppliedTask): Promise<Outcome | undefined> => {
   const attempts: SecretAttempts = { tried: new Set() };
   let observed: Observed | undefined;
   let progress: Progress | void = undefined;
@@ -79,6 +83,7 @@ const reconcileQuestion = async (context: SignerContext, task: AppliedTask): Pro
       progress = await reconcileOnce(context, observed, attempts);
     }
   } catch (error) {
+    if (error instanceof NotItsTurn) return undefined;
     // A transient error says nothing about the Task. But one that needed work is no longer Ready.
     if (context.signal.aborted || (isTransient(error) && !(observed && isShownReady(task)))) throw error;
     progress = progressOfError(error);
@@ -133,6 +138,7 @@ export const reconcileTask = async (
     return {};
   }
   const outcome = await reconcileQuestion(context, task);
+  if (!outcome) return {};
   const { progress } = outcome;
   const status = await updateStatus(context, task, outcome);
   const own = (await context.records.all()).filter(({ taskUid }) => taskUid === task.metadata.uid);

@@ -2,6 +2,7 @@
 import { ScsError } from '@scs/client/core';
 import { rfc3339 } from '../../kube/conditions.ts';
 import { costOf, Delay, type AppliedTask } from '../applied-task.ts';
+import { taskList } from '../spending/holds.ts';
 import { epsilonAt } from '../spending/ledger.ts';
 import { shareOfBudget, shareText } from '../spending/limits.ts';
 import { heldBefore, heldNow } from './claims.ts';
@@ -9,7 +10,6 @@ import type { Pool, Share } from './pools.ts';
 import type { Allocation } from './shares.ts';
 
 const RAISE = "raise limits.scheduledPercent in the signer's chart";
-const MAX_NAMED = 5;
 
 const nextBudgetMs = ({ budget, pool }: Allocation): number => budget.instalments?.[0]?.atMs ?? pool.untilMs;
 
@@ -79,15 +79,14 @@ export const heldBackRefusal = (task: AppliedTask, microRho: number, allocation:
   const held = heldNow(holdings, budget, pool.untilMs);
   const free = budget.left - held;
   if (held <= 0 || microRho <= free) return undefined;
-  const names = holdings.map(({ claim }) => `task/${claim.record.name}`);
-  const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '';
+  const holders = taskList(holdings.map(({ claim }) => claim.record));
   // This rounds down to a tenth of a percent, so that the advised budget is really free.
   const percent = Math.floor((1000 * (free - budget.leastCharge)) / budget.whole) / 10;
   const amount = namesEpsilon(task) ? epsilonAt((percent * budget.whole) / 100) : `${percent}%`;
   const advice = percent > 0 ? `, unless you set ${budgetField(task)} to ${amount} or less` : '';
   return new Delay(
     'BudgetHeldBack',
-    `This takes ${shareOfBudget(microRho, budget)}. Of the ${shareText(budget.left, budget.whole)} that is left, ${shareText(Math.min(held, budget.left), budget.whole)} is held back for the schedules of ${names.slice(0, MAX_NAMED).join(', ')}${more}. It waits until ${rfc3339(nextBudgetMs(allocation))}${advice}.`,
+    `This takes ${shareOfBudget(microRho, budget)}. Of the ${shareText(budget.left, budget.whole)} that is left, ${shareText(Math.min(held, budget.left), budget.whole)} is held back for the schedules of ${holders}. It waits until ${rfc3339(nextBudgetMs(allocation))}${advice}.`,
   );
 };
 

@@ -3,13 +3,16 @@ import type { TaskStatus } from '@scs/protocol/resources';
 import { errorCode } from '@scs/runtime';
 import { rfc3339 } from '../../kube/conditions.ts';
 import { sameJson } from '../../kube/same-json.ts';
-import { namesBudget, type AppliedTask } from '../applied-task.ts';
+import type { AppliedTask } from '../applied-task.ts';
 import type { Outlook, SignerContext } from '../context.ts';
 import type { RunQuote } from '../masters/next-step.ts';
 import { checkClock } from '../policy.ts';
 import type { QuestionRecord } from '../records.ts';
+import { holdsOf } from '../spending/holds.ts';
 import { shareText } from '../spending/limits.ts';
+import { NotItsTurn } from '../spending/turns.ts';
 import { rivalsOf, shortfallMs } from './claims.ts';
+import { quotedFrom, quoteNewcomers } from './newcomers.ts';
 import { shareWarning } from './refusals.ts';
 import { allocate, type Allocation } from './shares.ts';
 
@@ -17,18 +20,26 @@ import { allocate, type Allocation } from './shares.ts';
 const REVIEW_MS = 1_800_000;
 
 export const allocationFor = async (
-  { records, pools, config: { limits }, clock }: SignerContext,
+  context: SignerContext,
   task: AppliedTask,
   record: QuestionRecord,
-  { microRho, budget }: RunQuote,
-): Promise<Allocation> =>
-  allocate({
-    records: await records.all(),
-    stored: (await pools.all())[budget.usage],
-    quoted: { record, demand: { microRho, isNamed: namesBudget(task), whole: budget.whole }, budget },
-    limits,
-    nowMs: clock.now(),
+  quote: RunQuote,
+): Promise<Allocation> => {
+  const { usage } = quote.budget;
+  const newcomers = await quoteNewcomers(context, task);
+  const records = await context.records.all();
+  // A new run replaces an unfinished one, and must not pass for it.
+  const current = records.map((other) => (other.id === record.id ? record : other));
+  return allocate({
+    records,
+    stored: (await context.pools.all())[usage],
+    quoted: quotedFrom(task, record, quote),
+    newcomers: newcomers.filter(({ budget }) => budget.usage === usage),
+    holds: holdsOf(current, context.tasks()).filter((hold) => hold.usage === usage),
+    limits: context.config.limits,
+    nowMs: context.clock.now(),
   });
+};
 
 /** Stores changed shares. The caller has the turn to sign. */
 export const storeAllocation = async (context: SignerContext, { pool, budget }: Allocation): Promise<void> => {
@@ -70,17 +81,18 @@ export const shareStatus = async (
   record: QuestionRecord,
   isRefused: boolean,
 ): Promise<TaskStatus['share']> => {
-  const { outlooks, pools, signing, clock, logger } = context;
+  const { outlooks, pools, turns, clock, logger } = context;
   if (record.steps.length === 0) return undefined;
   const last = outlooks.get(record.id);
   const isRecent =
     last && last.generation === record.generation && last.atMs <= clock.now() && clock.now() < last.untilMs;
   if (!isRecent)
-    await signing
-      .run(() => review(context, task, record))
-      .catch((error: unknown) =>
-        logger.info({ task: record.name, code: errorCode(error) }, 'a share was not reviewed'),
-      );
+    await turns
+      .run(record.name, () => review(context, task, record))
+      .catch((error: unknown) => {
+        if (error instanceof NotItsTurn) return;
+        logger.info({ task: record.name, code: errorCode(error) }, 'a share was not reviewed');
+      });
   const pool = Object.values(await pools.all()).find(
     ({ shares, untilMs }) => record.id in shares && clock.now() < untilMs,
   );

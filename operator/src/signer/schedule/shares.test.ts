@@ -40,6 +40,8 @@ const allocated = ({
   epsilon = '1',
 }: Given) =>
   allocate({
+    newcomers: [],
+    holds: [],
     records,
     stored,
     quoted: { record: quoted, demand, budget: aBudget(budget) },

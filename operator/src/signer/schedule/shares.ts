@@ -7,19 +7,29 @@
  */
 import { rhoOfEpsilon } from '@scs/protocol/core';
 import type { Budget, QuestionRecord } from '../records.ts';
-import { leftAfterUnshown, spendingOfRun, takenBySchedules } from '../spending/ledger.ts';
+import type { Hold } from '../spending/holds.ts';
+import { leftAfterUnshown, microRhoOf, spendingOfRun, takenBySchedules } from '../spending/ledger.ts';
 import type { Limits } from '../spending/limits.ts';
 import { claimsOf, firstExcessMs, heldBefore, runsBefore, stretchesOf, sumOf } from './claims.ts';
 import type { Claim, Holding } from './claims.ts';
 import type { Demand, Pool, Share } from './pools.ts';
 import { nearestTo, timetableByKey, type Timetable } from './timetable.ts';
 
+export interface Quoted {
+  readonly record: QuestionRecord;
+  readonly demand: Demand;
+  readonly budget: Budget;
+}
+
 export interface Situation {
   readonly records: readonly QuestionRecord[];
   /** The stored pool of the budget's usage. It may be of an earlier period. */
   readonly stored: Pool | undefined;
   /** The question that has just been quoted. */
-  readonly quoted: { readonly record: QuestionRecord; readonly demand: Demand; readonly budget: Budget };
+  readonly quoted: Quoted;
+  /** The new schedules that wait for their turn. `records` may still lack them. */
+  readonly newcomers: readonly Quoted[];
+  readonly holds: readonly Hold[];
   readonly limits: Limits;
   readonly nowMs: number;
 }
@@ -27,7 +37,10 @@ export interface Situation {
 export interface Allocation {
   readonly pool: Pool;
   readonly holdings: readonly Holding[];
-  /** The budget without the charges that the masters may not yet show. */
+  readonly holds: readonly Hold[];
+  /** The budget that is left after the charges that the masters may not yet show. */
+  readonly unspent: number;
+  /** Its `left` is what the holds leave of that. */
   readonly budget: Budget;
   /** The part that all schedules may still take. */
   readonly allowance: number;
@@ -64,16 +77,27 @@ const withHourMoved = (share: Share, { timetable }: Claim, { untilMs }: Pool, no
   return { ...share, times: timetable.key, endsAtMs: movedMs < untilMs ? movedMs : undefined };
 };
 
-const bidsOf = ({ records, stored, quoted, limits, nowMs }: Situation, pool: Pool, mostPerRun: number): Bid[] => {
-  const claims = claimsOf(records, quoted.record, nowMs);
+/** A hold pays for the rest of a begun run, so its share need not. */
+const unheldClaims = ({ records, quoted, newcomers, holds, nowMs }: Situation): Claim[] => {
+  const byId = new Map([...records, ...newcomers.map(({ record }) => record)].map((record) => [record.id, record]));
+  const isHeld = ({ record, owedSinceMs }: Claim): boolean =>
+    holds.some((hold) => hold.record.id === record.id) && owedSinceMs === record.steps[0]!.signedAtMs;
+  return claimsOf([...byId.values()], quoted.record, nowMs).map((claim) =>
+    isHeld(claim) ? { ...claim, owedSinceMs: undefined, paid: 0 } : claim,
+  );
+};
+
+const bidsOf = (situation: Situation, pool: Pool, mostPerRun: number): Bid[] => {
+  const { stored, quoted, newcomers, limits, nowMs } = situation;
+  const claims = unheldClaims(situation);
   const areLimitsLower = limits.scheduledPercent < pool.percent || mostPerRun < pool.mostPerRun;
   const areLimitsHigher = limits.scheduledPercent > pool.percent || mostPerRun > pool.mostPerRun;
   return claims.flatMap((claim): Bid[] => {
     const { id } = claim.record;
     const demand =
-      id === quoted.record.id
-        ? quoted.demand
-        : (stored?.shares[id]?.demand ?? demandOfRun(claim.record, quoted.budget.usage));
+      [quoted, ...newcomers].find(({ record }) => record.id === id)?.demand ??
+      stored?.shares[id]?.demand ??
+      demandOfRun(claim.record, quoted.budget.usage);
     if (!demand) return [];
     const share = pool.shares[id];
     const fixed =
@@ -235,8 +259,9 @@ const recordedBase = ({ records, quoted: { budget: now }, nowMs }: Situation): n
 
 /** The same situation gives the same pool again, so only a changed one needs to be stored. */
 export const allocate = (situation: Situation): Allocation => {
-  const { records, quoted, limits, nowMs } = situation;
-  const budget = { ...quoted.budget, left: leftAfterUnshown(quoted.budget, records, nowMs) };
+  const { records, quoted, holds, limits, nowMs } = situation;
+  const unspent = leftAfterUnshown(quoted.budget, records, nowMs);
+  const budget = { ...quoted.budget, left: Math.max(0, unspent - microRhoOf(holds)) };
   const { whole, left, awaited = 0, instalments = [], renewsAtMs, name } = budget;
   const terms = { percent: limits.scheduledPercent, mostPerRun: Number(rhoOfEpsilon(limits.epsilonPerTask)) };
   const before = livePool(situation) ?? {
@@ -249,13 +274,14 @@ export const allocate = (situation: Situation): Allocation => {
   const bids = bidsOf(situation, before, terms.mostPerRun);
   const hasNew = bids.some(({ fixed }) => !fixed);
 
-  const taken = takenBySchedules(records, budget, nowMs);
+  const heldForSchedules = microRhoOf(holds.filter(({ record }) => record.schedule !== undefined));
+  const taken = takenBySchedules(records, budget, nowMs) + heldForSchedules;
   const toSpend = left + awaited + sumOf(instalments.map(({ microRho }) => microRho));
   const base = hasNew ? Math.max(before.base, Math.min(whole, toSpend + taken)) : before.base;
   const allowance = Math.max(0, Math.floor((base * terms.percent) / 100) - taken);
   const division = amountsOf(Math.min(allowance, toSpend), bids);
 
-  const allocation = { pool: { ...before, ...terms, base }, holdings: [], budget, allowance };
+  const allocation = { pool: { ...before, ...terms, base }, holdings: [], holds, unspent, budget, allowance };
   const holdings = holdingsOf(bids, division, allocation, nowMs);
   const shares = Object.fromEntries(holdings.map(({ claim, share }) => [claim.record.id, share]));
   return { ...allocation, holdings, pool: { ...allocation.pool, shares } };

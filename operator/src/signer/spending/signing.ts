@@ -10,6 +10,7 @@ import { claimsOf } from '../schedule/claims.ts';
 import { availableTo, heldBackRefusal, scheduleRefusal } from '../schedule/refusals.ts';
 import { allocationFor, outlookOf, storeAllocation } from '../schedule/review.ts';
 import type { Allocation } from '../schedule/shares.ts';
+import { holdRefusal, holdsOf } from './holds.ts';
 import { isOfLastDay, microRhoOf, spendingOfRun, spendingsOf } from './ledger.ts';
 import { limitRefusal, quarterRefusal, shareOfBudget, shareText, type Charge } from './limits.ts';
 
@@ -20,7 +21,7 @@ const LOWERINGS = 4;
 /** The terms of a run's next step. */
 interface Terms {
   readonly maxMicroRho: number | undefined;
-  /** Is set if the signer has a schedule. */
+  /** Is set if schedules or begun runs have a claim on the budget. */
   readonly allocation?: Allocation | undefined;
 }
 
@@ -66,25 +67,36 @@ const leastOfRest = (
   return Math.max(LEAST_OF_SHARE * lowered, Math.min(lowered, 2 * budget.leastCharge));
 };
 
+/** Says why the run must wait, if its rest takes `microRho`. */
+const waitOf = (task: AppliedTask, id: string, microRho: number, allocation: Allocation): ScsError | undefined => {
+  const { holds, budget, pool } = allocation;
+  const own = holds.filter(({ record }) => record.id === id);
+  if (own.length > 0 && microRho <= allocation.unspent) return undefined;
+  if (pool.shares[id]) return scheduleRefusal(task, id, microRho, allocation);
+  const others = holds.filter((hold) => !own.includes(hold));
+  return heldBackRefusal(task, microRho, allocation) ?? holdRefusal(microRho, others, budget);
+};
+
 /** Lowers a default budget to the limit for a Task, and to a schedule's share. Throws ScsError if the run must wait. */
 const termsOf = async (context: SignerContext, task: AppliedTask, record: QuestionRecord): Promise<Terms> => {
   const { masters, records, outlooks, config, clock } = context;
   const { id, steps, failingSinceMs } = record;
-  const hasSchedules = claimsOf(await records.all(), record, clock.now()).length > 0;
+  const all = await records.all();
+  const hasRivals =
+    claimsOf(all, record, clock.now()).length > 0 || (steps.length === 0 && holdsOf(all, context.tasks()).length > 0);
   const mayLower = steps.length === 0 && !namesBudget(task);
   const begunWith = steps.length > 0 ? record.maxMicroRho : undefined;
-  if (!hasSchedules && !mayLower && failingSinceMs === undefined) return { maxMicroRho: begunWith };
+  if (!hasRivals && !mayLower && failingSinceMs === undefined) return { maxMicroRho: begunWith };
 
   const quoteAt = (maxMicroRho: number | undefined): Promise<RunQuote> =>
     masters.quote(task, { ...record, steps: [], maxMicroRho });
   const quote = await quoteAt(undefined);
-  const allocation = hasSchedules ? await allocationFor(context, task, record, quote) : undefined;
+  const allocation = hasRivals ? await allocationFor(context, task, record, quote) : undefined;
   const share = allocation?.pool.shares[id];
   const limit = share?.perRun ?? Number(rhoOfEpsilon(config.limits.epsilonPerTask));
   const least = leastOfRest(task, record, quote, limit);
   if (share) outlooks.set(id, outlookOf(allocation, record, clock.now()));
-  const refusal =
-    allocation && (share ? scheduleRefusal(task, id, least, allocation) : heldBackRefusal(task, least, allocation));
+  const refusal = allocation && waitOf(task, id, least, allocation);
   // A refused schedule that has never run takes no room from others.
   if (refusal && share && record.attempt !== undefined) await storeAllocation(context, allocation);
   if (refusal) throw refusal;
@@ -145,5 +157,6 @@ const signInTurn = async (
   return saved;
 };
 
-export const signStep: typeof signInTurn = (context, ...rest) =>
-  context.signing.run(() => signInTurn(context, ...rest));
+/** Throws NotItsTurn while another Task signs. */
+export const signStep: typeof signInTurn = (context, task, ...rest) =>
+  context.turns.run(task.metadata.name, () => signInTurn(context, task, ...rest));

@@ -98,6 +98,8 @@ export const anAllocation = (
 ): Allocation => ({
   pool: aPool(Object.fromEntries(holdings.map(({ claim, share }) => [claim.record.id, share])), { percent }),
   holdings,
+  holds: [],
+  unspent: aBudget(budget).left,
   budget: aBudget(budget),
   allowance,
 });

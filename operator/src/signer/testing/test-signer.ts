@@ -1,6 +1,6 @@
 /** A signer on a cluster in memory, with its admission policy in force and with fake masters. */
 import { API_VERSION } from '@scs/protocol/resources';
-import { ConcurrencyLimiter, type Clock } from '@scs/runtime';
+import type { Clock } from '@scs/runtime';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
 import { memoryLogger } from '@scs/runtime/testing/loggers.ts';
 import { ApiError } from '../../kube/errors.ts';
@@ -13,6 +13,7 @@ import { readConfig, type SignerConfig } from '../config.ts';
 import type { SignerContext } from '../context.ts';
 import { Records } from '../records.ts';
 import { Pools } from '../schedule/pools.ts';
+import { Turns } from '../spending/turns.ts';
 import { reconcileTask } from '../task-reconciler.ts';
 import { ENVIRONMENT } from './environment.ts';
 import { FakeMasters } from './fake-masters.ts';
@@ -156,7 +157,9 @@ export class TestSigner {
       records: new Records(cluster, config.namespace),
       pools: new Pools(cluster, config.namespace),
       outlooks: new Map(),
-      signing: new ConcurrencyLimiter(1),
+      tasks: () => cluster.all<AppliedTask>('Task'),
+      turns: new Turns(() => undefined),
+      newcomers: new Map(),
       waiting: new Map(),
       finished: new Set(),
       events: { record: (event) => void this.events.push(event) },

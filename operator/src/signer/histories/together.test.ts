@@ -1,0 +1,114 @@
+/** Questions that are applied at once, as by one sync from Git. Their steps interleave. */
+import { expect, test } from 'vitest';
+import { ScsError } from '@scs/client/core';
+import { DAY_MS } from '@scs/protocol/core';
+import { COMPLETED, WHOLE } from '../testing/fake-masters.ts';
+import { SHORT, SUM, TestSigner } from '../testing/test-signer.ts';
+
+const READY = 'Ready Answered';
+const WEEKLY = '0 6 * * 1';
+const MONTHLY = '0 6 1 * *';
+
+const aSigner = (): TestSigner => new TestSigner({ SCS_MAX_EPSILON_PER_DAY: undefined, SCS_MAX_FEE_PER_DAY: '9999' });
+
+const applyMany = (signer: TestSigner, count: number, spec: object, prefix = 'report'): string[] =>
+  Array.from({ length: count }, (_, index) => signer.apply({ ...SHORT, ...SUM, ...spec }, `${prefix}-${index}`)).map(
+    ({ metadata }) => metadata.name,
+  );
+
+/** All Tasks sign their first step before any signs its second. */
+const inRounds = async (signer: TestSigner, names: readonly string[], between = (): void => {}): Promise<void> => {
+  for (let round = 0; round < 3; round++) {
+    for (const name of names) {
+      await signer.after(100, name);
+      between();
+    }
+    signer.masters.show(COMPLETED);
+  }
+};
+
+const chargesOf = ({ masters }: TestSigner, name: string): number[] =>
+  masters.admitted.filter(({ task }) => task.metadata.name === name).map(({ step }) => step.microRho);
+const paidBy = (signer: TestSigner, name: string): number => chargesOf(signer, name).reduce((a, b) => a + b, 0);
+
+test.for([
+  { count: 10, schedule: WEEKLY, day: 0, restarts: false },
+  { count: 10, schedule: WEEKLY, day: 360, restarts: false },
+  { count: 10, schedule: MONTHLY, day: 340, restarts: true },
+  { count: 20, schedule: MONTHLY, day: 340, restarts: false },
+  { count: 20, schedule: MONTHLY, day: 310, restarts: true },
+])('$count equal schedules on day $day all get their answer, at equal shares', async (batch) => {
+  const signer = aSigner();
+  signer.clock.advance(batch.day * DAY_MS);
+  const names = applyMany(signer, batch.count, { schedule: batch.schedule });
+  await inRounds(signer, names, () => batch.restarts && signer.restart());
+
+  expect(names.map((name) => signer.shown(name))).toEqual(names.map(() => READY));
+  expect(names.map((name) => chargesOf(signer, name).length)).toEqual(names.map(() => 2));
+  const paid = names.map((name) => paidBy(signer, name));
+  expect(Math.max(...paid) - Math.min(...paid)).toBeLessThanOrEqual(1);
+  expect(WHOLE - signer.masters.budget().left).toBeLessThanOrEqual(WHOLE / 2);
+});
+
+test('schedules that come after a first step leave that run its whole quote', async () => {
+  const signer = aSigner();
+  signer.clock.advance(340 * DAY_MS);
+  const early = applyMany(signer, 4, { schedule: MONTHLY }, 'early');
+  for (const name of early) await signer.after(100, name);
+  const late = applyMany(signer, 10, { schedule: MONTHLY }, 'late');
+  await inRounds(signer, [...late, ...early]);
+
+  expect([...early, ...late].filter((name) => signer.shown(name) !== READY)).toEqual([]);
+  expect(early.map((name) => paidBy(signer, name))).toEqual(early.map(() => WHOLE / 10));
+  expect(WHOLE - signer.masters.budget().left).toBeLessThanOrEqual(WHOLE / 2);
+});
+
+test.for([{}, { privacy: { budget: '10%' } }])('no question begins with budget that others need: %j', async (spec) => {
+  const signer = aSigner();
+  signer.masters.spentOutside = 0.65 * WHOLE;
+  const names = applyMany(signer, 6, spec);
+  for (const name of names) await signer.after(100, name);
+
+  expect(names.map((name) => chargesOf(signer, name).length)).toEqual([1, 1, 1, 0, 0, 0]);
+  expect(signer.task(names[3])!.status).toMatchObject({
+    reason: 'BudgetHeldBack',
+    message: expect.stringContaining('24% is held back until task/report-0, task/report-1, task/report-2 have'),
+  });
+  await inRounds(signer, names.slice(0, 3));
+  expect(names.slice(0, 3).map((name) => signer.shown(name))).toEqual([READY, READY, READY]);
+});
+
+test.for(['stalls', 'is edited', 'is deleted'])(
+  'a question that %s after its first step holds nothing',
+  async (how) => {
+    const signer = aSigner();
+    signer.masters.spentOutside = 0.85 * WHOLE;
+    await signer.ask({ ...SHORT, ...SUM }, 'first');
+    expect(await signer.ask({ ...SHORT, ...SUM }, 'second')).toBe('Reconciling BudgetHeldBack');
+
+    signer.masters.show(COMPLETED);
+    signer.failures.set('sign step', new ScsError('TooFewPeople', 'The first step found nobody.'));
+    if (how === 'is edited') signer.edit({ sql: 'SELECT 1' }, 'first');
+    if (how === 'is deleted') signer.deleteTask('first');
+    await signer.after(100, 'first');
+    signer.failures.delete('sign step');
+    await inRounds(signer, ['second']);
+    expect(signer.shown('second')).toBe(READY);
+  },
+);
+
+test("a new run does not take over the hold of last period's, which never ended", async () => {
+  const signer = aSigner();
+  await signer.ask({ ...SHORT, ...SUM, schedule: WEEKLY, privacy: { budget: '45%' } });
+  signer.masters.show(COMPLETED);
+  await signer.after(7 * DAY_MS);
+  expect([signer.shown(), paidBy(signer, 'buyers')]).toEqual(['Reconciling ScheduleLimitReached', 0.09 * WHOLE]);
+});
+
+test('a schedule that anybody may have written takes no room', async () => {
+  const signer = aSigner();
+  const stranger = signer.apply({ ...SHORT, schedule: WEEKLY }, 'stranger');
+  signer.cluster.put({ ...stranger, metadata: { ...stranger.metadata, creationTimestamp: '2029-01-01T00:00:00Z' } });
+  await signer.ask({ ...SHORT, schedule: WEEKLY });
+  expect(signer.task()!.status!.share!.perRun).toBe('0.943%');
+});
