@@ -3,14 +3,14 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ScsError } from '@scs/client/core';
 import { economyOf } from '@scs/protocol/economy';
-import { chainOf, isPilot, type Genesis } from '@scs/protocol/governance';
+import { chainOf, isPilot, type Genesis, type Homes, type Policy } from '@scs/protocol/governance';
 import { CHAIN_IDS } from '../genesis/chain-ids.ts';
 
 const OWN_OPERATOR = 'Give each master its own operator and home: docs/operate/seats.md.';
 /** A review may take this many execution windows. */
 const REVIEW_WINDOWS = 3;
 
-const sharedCluster = ({ homes }: Genesis): string[] =>
+const sharedCluster = ({ homes }: { readonly homes?: Homes | undefined }): string[] =>
   homes?.every(({ masters }) => masters.length < 2)
     ? []
     : [`One administrator would hold two masters, and could take every deposit and stake. ${OWN_OPERATOR}`];
@@ -31,7 +31,7 @@ const simulatedEnclaves = ({ enclave }: Genesis): string[] =>
       ]
     : [];
 
-const missingStakes = ({ policy }: Genesis): string[] =>
+const missingStakes = ({ policy }: Pick<Genesis, 'policy'>): string[] =>
   (['enterprise', 'master'] as const)
     .filter((role) => economyOf(policy).stakes[role] === 0n)
     .map(
@@ -50,9 +50,13 @@ const earlyWithdrawal = (genesis: Genesis): string[] => {
       ];
 };
 
-/** A pilot has no SYM. `keyFolders` are the places of the masters' and recovery keys on this machine. */
+/** A pilot has no SYM. */
+const hasCoinsOn = (network: keyof typeof CHAIN_IDS, genesis: Genesis): boolean =>
+  genesis.chain?.chainId === CHAIN_IDS[network] && !isPilot(genesis);
+
+/** `keyFolders` are the places of the masters' and recovery keys on this machine. */
 const problemsOn = (network: keyof typeof CHAIN_IDS, genesis: Genesis, keyFolders: readonly string[]): string[] =>
-  genesis.chain?.chainId !== CHAIN_IDS[network] || isPilot(genesis)
+  !hasCoinsOn(network, genesis)
     ? []
     : [
         ...sharedCluster(genesis),
@@ -63,7 +67,31 @@ const problemsOn = (network: keyof typeof CHAIN_IDS, genesis: Genesis, keyFolder
         ...earlyWithdrawal(genesis),
       ];
 
-const listed = (problems: readonly string[]): string => problems.map((problem) => `\n  - ${problem}`).join('');
+export const holdsRealMoney = (genesis: Genesis): boolean => hasCoinsOn('mainnet', genesis);
+
+/** The state of a running group. `rotations` counts the changes of its recovery keys. */
+interface Today {
+  readonly policy: Policy;
+  readonly homes: Homes | undefined;
+  readonly rotations: number;
+}
+
+/**
+ * Lists what endangers a deposit today. A short `chain.escrowDelay` is left out, because it can only
+ * harm those who are paid.
+ */
+export const depositProblems = (genesis: Genesis, today: Today): string[] => [
+  ...sharedCluster(today),
+  ...(sharedCluster(genesis).length > 0 && today.rotations === 0
+    ? [
+        'One administrator founded the group, and its recovery keys have never changed. Give two of them to other parties: docs/operate/recover-full.md#changing-the-recovery-keys.',
+      ]
+    : []),
+  ...simulatedEnclaves(genesis).map((problem) => `${problem} That needs a new group.`),
+  ...missingStakes(today),
+];
+
+export const listed = (problems: readonly string[]): string => problems.map((problem) => `\n  - ${problem}`).join('');
 
 /** Throws ScsError for a genesis on mainnet that can't hold money. */
 export const requireFitForMoney = (genesis: Genesis, keyFolders: readonly string[]): void => {

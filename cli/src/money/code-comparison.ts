@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
-import { requireFitToPayInto, type Ledger } from '@scs/client/cluster';
+import { requireFitToPayInto, type ContractsStanding, type Ledger } from '@scs/client/cluster';
 import { genesisFileOf, groupPointer, ScsError } from '@scs/client/core';
 import { CODE_NOT_COMPARED } from '@scs/proto';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
@@ -59,9 +59,13 @@ export const comparisonNow = ({ now }: Invocation, differences: string[]): CodeC
 });
 
 /** Call it before paying in. Throws ScsError if the contracts are not safe, or their code is not known to be. */
-export const checkBeforePaying = async (invocation: Invocation, ledger: Ledger, genesis: Genesis): Promise<void> => {
-  const { isCodeCompared } = await requireFitToPayInto(ledger, genesis);
-  if (isCodeCompared) return;
+export const checkBeforePaying = async (
+  invocation: Invocation,
+  ledger: Ledger,
+  genesis: Genesis,
+): Promise<ContractsStanding> => {
+  const standing = await requireFitToPayInto(ledger, genesis);
+  if (standing.isCodeCompared) return standing;
   const own = await lastComparison(invocation, genesis);
   if (!own) {
     // A first `join` has not remembered the group yet.
@@ -70,4 +74,5 @@ export const checkBeforePaying = async (invocation: Invocation, ledger: Ledger, 
     throw new ScsError('CodeNotCompared', `${CODE_NOT_COMPARED} Run it in the release's folder, and give ${flags}.`);
   }
   if (own.differences.length > 0) throw new ScsError('OwnBuildDiffers', `${comparisonText(own)} ${IF_CODE_DIFFERS}`);
+  return standing;
 };

@@ -9,6 +9,7 @@ import {
   noChainError,
   tryFindGenesis,
   type FoundGenesis,
+  type ContractsStanding,
 } from '@scs/client/cluster';
 import { chainUrlOf, ScsError, UsageError } from '@scs/client/core';
 import { outputOption, type Invocation, type Options } from '../shell/command.ts';
@@ -104,7 +105,7 @@ export interface OpenedMoney {
   readonly wallet: Wallet;
   readonly genesis: () => Promise<Genesis>;
   /** Call it before paying in. Throws ScsError if the contracts are not safe. */
-  readonly checkContracts: () => Promise<void>;
+  readonly checkContracts: () => Promise<ContractsStanding>;
 }
 /**
  * Opens the wallet and the chain. The cluster is asked only for a Secret, or for the genesis if no
@@ -114,10 +115,10 @@ export const openMoney = async (invocation: Invocation<'wallet-secret' | 'contra
   const wallet = await openWallet(invocation);
   const { ledger, found } = await openLedger(invocation);
   const genesis = async (): Promise<Genesis> => (found ?? (await openChain(invocation)).found).genesis;
-  const checkContracts = async (): Promise<void> => {
+  const checkContracts = async (): Promise<ContractsStanding> => {
     // Contracts that name their own masters prove nothing.
     if (!found) throw new UsageError('Paying in needs the genesis, to check the contracts. Give --genesis FILE.');
-    await checkBeforePaying(invocation, ledger, found.genesis);
+    return checkBeforePaying(invocation, ledger, found.genesis);
   };
   return { wallet, ledger, genesis, checkContracts };
 };

@@ -2,6 +2,7 @@
 import type { ContractCall } from '@scs/client/cluster';
 import { UsageError } from '@scs/client/core';
 import { defineCommand, type Invocation } from '../../shell/command.ts';
+import { requireFitForDeposit } from '../../money/fit-group.ts';
 import { parseAmountArgument } from '../../money/money.ts';
 import { transact, TRANSACTION_OPTIONS } from '../../money/transact.ts';
 
@@ -14,8 +15,9 @@ export const deposit = defineCommand({
     const [amount] = invocation.positionals;
     if (!amount) throw new UsageError('How much? kubectl symphony account deposit AMOUNT, in SYM.');
     const call: ContractCall = { name: 'escrow::deposit', args: [parseAmountArgument(amount)] };
-    return transact(invocation, async ({ checkContracts }) => {
-      await checkContracts();
+    return transact(invocation, async ({ checkContracts, genesis }) => {
+      const standing = await checkContracts();
+      await requireFitForDeposit(invocation, await genesis(), standing);
       return [call];
     });
   },
