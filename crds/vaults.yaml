@@ -502,7 +502,7 @@ spec:
                     - minimumColluding
                 measurements:
                   default: []
-                  description: Enclave measurements accepted, of slices and joiners; a subset of the policy; empty = the policy.
+                  description: The only enclave measurements that it accepts, of slices and joiners; empty = those of the accepted policy.
                   maxItems: 32
                   type: array
                   items:
@@ -514,11 +514,16 @@ spec:
                         message: "a measurement has 48 bytes: 96 hexadecimal digits"
                   x-kubernetes-list-type: set
                 semanticVersion:
-                  description: The only version of the group's tables that it serves; absent = that of the genesis in a pilot, and
-                    elsewhere any.
+                  description: Accepts this version of the group's tables, as `vault accept` sets it; absent = the last accepted one
+                    stays.
                   type: string
                   maxLength: 64
                   pattern: ^[0-9a-f]{64}$
+                acceptedPolicy:
+                  description: Accepts this policy's privacy limit and enclaves, as `vault accept` sets it; absent = the last accepted one
+                    stays.
+                  type: string
+                  pattern: ^[1-9][0-9]{0,8}-[0-9a-f]{64}$
                 limits:
                   default: []
                   description: Limits of privacy loss, narrower than the policy, and a last day.

@@ -608,8 +608,8 @@ topics:
         fix: Ask a question that each Vault can answer alone, or use a group with enclaves.
       YearExhausted:
         cause: |-
-          A pilot's Vault counts the year over all tables and usages, so it may have less left than the masters show.
-          It also lets slices read it at most 10,000 times a year.
+          A Vault counts the year over all tables and usages, by the limit that [its owner has accepted](guides/votes.md).
+          So it may have less left than the masters show. In a pilot it also lets slices read it at most 10,000 times a year.
         fix: Wait until 1 January. If only the budget is short, a smaller epsilon may still fit.
       CatalogueMismatch:
         cause: |-
@@ -618,7 +618,12 @@ topics:
         fix: Review and approve it again, with the plugin of the Vault's release. The console sees new tables within a minute.
       CatalogueNotAccepted:
         cause: A vote has added or changed a table, and the Vault serves only the tables that its owner has accepted.
-        fix: The owner [reads and accepts the change](guides/corrections.md#accept-the-change) with `vault accept-tables`.
+        fix: The owner [reads and accepts the change](guides/votes.md) with `vault accept`.
+      PolicyNotAccepted:
+        cause: |-
+          A vote has raised the privacy limit or allowed other enclaves, and the Vault keeps the terms that its owner has
+          accepted. A Task that it refuses for this costs nothing there.
+        fix: The owner [reads and accepts the change](guides/votes.md) with `vault accept`.
       ColumnNotSupplied:
         cause: Some of the Vault's imports lack a column. It answers all the same, and the answers name it.
         fix: Import all rows with that column, or [declare it](reference/corrections.md#supply-a-column).
@@ -1659,6 +1664,9 @@ topics:
       VaultTableChangeWaiting:
         cause: A vote has changed the group's tables, and the Vault's owner has not accepted that.
         fix: See [CatalogueNotAccepted](#cataloguenotaccepted).
+      VaultPolicyChangeWaiting:
+        cause: A vote has loosened the group's policy, and the Vault's owner has not accepted that.
+        fix: See [PolicyNotAccepted](#policynotaccepted).
       VaultSubmitterSuspended:
         cause: A Task failed or overran while it read records.
         fix: See [SubmitterSuspended](#submittersuspended).
@@ -2087,8 +2095,9 @@ topics:
         cause: The group's file is not valid.
         fix: Correct the field in the message.
       UnfitForMoney:
-        cause: The group would settle on mainnet, and fails [a condition for real money](reference/group.md#real-money).
-        fix: Make each change in the message. To rehearse the group as it is, use the testnet.
+        cause: The group settles on mainnet, and fails [a condition for real money](reference/group.md#real-money).
+        fix: |-
+          Make each change in the message, by vote if the group runs already. To rehearse the group as it is, use the testnet.
       GroupMissing:
         cause: The folder of the remembered group is gone.
         fix: Run `kubectl symphony group use FOLDER`.
@@ -3008,6 +3017,7 @@ notCodes:
   - SubjectsServed
   - MastersUncontested
   - PackageRegistry
+  - PolicyAccepted
   - SubmittersServed
   - TablesAccepted
   - TasksAccepted

@@ -542,9 +542,11 @@ C5:
     amount. A submitter's rule can also limit tables, columns and its share of the budget, and can
     require that the owners approve each statement. A task then waits for them before it is resolved,
     and holds no fee and no budget. An approved study's tasks stay within the total that was approved.
+    No vote widens the tables, the privacy limit or the enclave images that the owner has accepted.
   code:
     - vault/src/store/budget/study-totals.ts#studyProblem
     - vault/src/permissions/declared-access.ts#DeclaredAccess
+    - vault/src/permissions/accepted-terms.ts#AcceptedTerms
     - vault/src/permissions/live-manifest.ts#LiveManifest
     - protocol/src/rules/members/register-vault.ts#registerVault
     - vault/src/permissions/task-checks.ts#taskRefusal

@@ -22,6 +22,7 @@ import { importRecords } from '@scs/vault/internal/import/import.ts';
 import { Maintenance } from '@scs/vault/internal/maintenance.ts';
 import { Catalogues } from '@scs/vault/internal/masters/catalogues.ts';
 import { peekNextJournalHead, refreshedRollbackRefusal } from '@scs/vault/internal/masters/rollback-check.ts';
+import type { WaitingPolicy } from '@scs/vault/internal/permissions/accepted-terms.ts';
 import { tablesReport } from '@scs/vault/internal/tasks/supply.ts';
 import { DOMAIN, parquetOf } from '@scs/vault/testing/a-store.ts';
 import { keyManagerIn } from '@scs/vault/testing/releases/released-stores.ts';
@@ -42,9 +43,15 @@ const IN_CSV = /,unsupplied(,noise_only)?\n.*,birch\/shoppers:retail.purchase.on
 const ending = new AsyncDisposableStack();
 let system: ConsoleSystem;
 let pinned: Catalogues;
+const terms: { waitingPolicy: WaitingPolicy | undefined } = { waitingPolicy: undefined };
 const pin = (version: string): void => {
   const { genesis, masters, store } = system.contexts.get('birch')!;
-  pinned = new Catalogues(genesis, masters, store.learn.bind(store), version);
+  pinned = new Catalogues(genesis, masters, store.learn.bind(store), {
+    tables: version,
+    knowsTables: true,
+    isSettled: true,
+    follow: () => Promise.resolve(),
+  });
 };
 
 const serveOwner = async (): Promise<void> => {
@@ -57,6 +64,7 @@ const serveOwner = async (): Promise<void> => {
     upkeep: new Maintenance({ ...common, keeper, place: undefined }),
     activation: activationCommands({ ...common, keyFolder: undefined }),
     tables: () => tablesReport(context),
+    terms,
     get catalogues() {
       return pinned;
     },
@@ -118,12 +126,12 @@ afterAll(() => ending.disposeAsync());
 
 test('C5: an owner reads the change, and accepts just what was shown', async () => {
   const accept = (...more: string[]) =>
-    symphony(['vault', 'accept-tables', 'shoppers', '-n', 'birch', '--kubeconfig', system.kubeconfig, ...more], {
+    symphony(['vault', 'accept', 'shoppers', '-n', 'birch', '--kubeconfig', system.kubeconfig, ...more], {
       environment: { PATH: `${system.at('.')}:/usr/bin:/bin` },
     });
-  const accepted = async () =>
-    (await system.group.admin.get<Vault>({ kind: scpKind('Vault'), namespace: 'birch', name: 'shoppers' }))?.spec
-      .semanticVersion;
+  const spec = async () =>
+    (await system.group.admin.get<Vault>({ kind: scpKind('Vault'), namespace: 'birch', name: 'shoppers' }))?.spec;
+  const accepted = async () => (await spec())?.semanticVersion;
   const { out, err } = await accept();
   expect(out).toContain('retail.purchase gains columns: online');
   expect((await accept('--digest', '0'.repeat(64))).err).toContain('nothing was accepted');
@@ -134,6 +142,15 @@ test('C5: an owner reads the change, and accepts just what was shown', async () 
   const accepting = accept('--digest', /--digest (\w+)/.exec(err)![1]!);
   pin(await until('the manifest is changed', accepted));
   expect((await accepting).out).toContain('It does not supply retail.purchase.online yet');
+
+  const acceptedPolicy = `2-${'ab'.repeat(32)}`;
+  terms.waitingPolicy = { pin: acceptedPolicy, changes: ['ends the yearly limit'] };
+  const shown = await accept();
+  expect(shown.out).toContain("The group's policy ends the yearly limit.");
+  const acceptingPolicy = accept('--digest', /--digest (\w+)/.exec(shown.err)![1]!);
+  await until('the manifest names the policy', async () => (await spec())?.acceptedPolicy === acceptedPolicy);
+  terms.waitingPolicy = undefined;
+  expect((await acceptingPolicy).out).toContain(`  acceptedPolicy: '${acceptedPolicy}'`);
 });
 
 test('S1: quotes and answers name the site that has not imported the column', async () => {

@@ -37,13 +37,13 @@ import { silent } from '@scs/runtime/testing/loggers.ts';
 import { Dividends } from '@scs/vault/internal/dividends/dividends.ts';
 import { openEpochs } from '@scs/vault/internal/store/dividends/tables.ts';
 import { MAX_OPENINGS_A_YEAR } from '@scs/vault/internal/store/budget/own-year.ts';
-import { acceptedVersion, Catalogues } from '@scs/vault/internal/masters/catalogues.ts';
+import { Catalogues } from '@scs/vault/internal/masters/catalogues.ts';
 import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
 import { openSlice } from '@scs/vault/internal/tasks/open-slice.ts';
 import { pilotManifestProblem } from '@scs/vault/internal/permissions/pilot.ts';
 import type { ReleaseContext } from '@scs/vault/internal/tasks/release.ts';
 import { taskRefusal } from '@scs/vault/internal/permissions/task-checks.ts';
-import { ENTERPRISE, manifestOf, OTHERS, OURS } from '@scs/vault/testing/a-group.ts';
+import { ENTERPRISE, manifestOf, OTHERS, OURS, withTerms } from '@scs/vault/testing/a-group.ts';
 import { serveVault } from '@scs/vault/testing/a-server.ts';
 import { SliceEnclave } from '@scs/vault/testing/a-slice.ts';
 import { bought, granted } from '@scs/vault/testing/a-store.ts';
@@ -280,18 +280,19 @@ test("A4: a changed table reaches neither a task nor the imports, until the Vaul
     const manifest = { ...context.manifest, ...(isAccepted && { semanticVersion: version }) };
     const learnt: string[] = [];
     const learn = async (one: Genesis['catalogue']) => void learnt.push(semanticVersion(one));
-    const catalogues = new Catalogues(world.genesis, masters, learn, acceptedVersion(world.genesis, manifest));
+    const { terms } = await withTerms({ ...context, manifest });
+    const catalogues = new Catalogues(world.genesis, masters, learn, terms);
     await catalogues.learnInForce();
     const record = world.task(world.submit(asking('0.05').asking({ where: [] })));
-    const answer = await show(record, { manifest, catalogues });
+    const answer = await show(record, { manifest, catalogues, terms });
     expect(learnt.includes(version)).toBe(isAccepted);
     expect(catalogues.problemWith(['retail.purchase'])).toBeUndefined();
     expect(catalogues.problemWith(['study'])?.reason).toBe(isAccepted ? undefined : 'CatalogueNotAccepted');
     return answer;
   };
   expect(await afterVote(redefined, false)).toBe('CatalogueNotAccepted');
-  expect(await afterVote(redefined, true)).toBe('reserved');
   expect(await afterVote(extended, false)).toBe('reserved');
+  expect(await afterVote(redefined, true)).toBe('reserved');
 });
 
 test.each([

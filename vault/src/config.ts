@@ -70,6 +70,8 @@ const Environment = z.object({
   SCS_THREADS: z.coerce.number().int().min(1).max(256).optional(),
   /** The chart's `slices.mostPods`. */
   SCS_MOST_PODS: z.coerce.number().int().min(1).optional(),
+  /** The enclave image of the release that the owner has installed, if the agent knows it. */
+  SCS_INSTALLED_IMAGE: z.string().optional(),
   SCS_LOG_LEVEL: z.enum(['trace', 'debug', 'info', 'warn', 'error', 'fatal']).default('info'),
 });
 export type Environment = z.infer<typeof Environment>;

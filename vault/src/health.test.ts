@@ -85,6 +85,7 @@ test.each([
   ['VaultSubmitterSuspended', 3],
   ['VaultLogDiffers', 4],
   ['VaultTableChangeWaiting', 1],
+  ['VaultPolicyChangeWaiting', 1],
   ['VaultErasureWaiting', 1],
 ])("C5: the chart's alert %s reads a figure that the Vault tells", async (alert, value) => {
   const figure = new RegExp(`alert: ${alert}\\s+expr: (\\w+)`).exec(alerts)?.[1];
@@ -97,6 +98,7 @@ test.each([
     suspendedSubmitters: () => 3,
     logDifferences: () => 4,
     isChangeWaiting: () => true,
+    isPolicyWaiting: () => true,
     isErasureWaiting: () => true,
   });
   try {

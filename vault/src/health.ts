@@ -22,6 +22,7 @@ export interface HealthOptions extends ServerOptions {
   readonly waitingRequests?: () => number;
   readonly suspendedSubmitters?: () => number;
   readonly isChangeWaiting?: () => boolean;
+  readonly isPolicyWaiting?: () => boolean;
   readonly isErasureWaiting?: () => boolean;
   readonly logDifferences?: () => number;
 }
@@ -95,12 +96,14 @@ const registerStateGauges = (registry: Registry, options: HealthOptions): (() =>
     "Tasks whose lines in the Vault's log the masters contradicted in the last seven days.",
   );
   const change = gauge('scs_vault_table_change_waiting', '1 while a change of tables waits for the owner.');
+  const policy = gauge('scs_vault_policy_change_waiting', '1 while a looser policy waits for the owner.');
   const erasure = gauge('scs_vault_erasure_waiting', '1 while records remain under a near spelling of an erased name.');
   return () => {
     ready.set(health().ready && health().reason !== 'RecordsMissing' ? 1 : 0);
     waiting.set(waitingRequests?.() ?? 0);
     suspended.set(suspendedSubmitters?.() ?? 0);
     change.set(isChangeWaiting?.() ? 1 : 0);
+    policy.set(options.isPolicyWaiting?.() ? 1 : 0);
     erasure.set(isErasureWaiting?.() ? 1 : 0);
     differences.set(logDifferences?.() ?? 0);
   };

@@ -16,7 +16,7 @@ import { Catalogues } from './masters/catalogues.ts';
 import { TaskFollower } from './tasks/follower.ts';
 import { hasImports, SourceLoader } from './loading.ts';
 import type { VaultStore } from './store/vault-store.ts';
-import { aGroup, OURS } from './testing/a-group.ts';
+import { aGroup, manifestOf, OURS, withTerms } from './testing/a-group.ts';
 import { aFolder, bought, DOMAIN, fill, granted, openStore, PRODUCER } from './testing/a-store.ts';
 
 let store: VaultStore;
@@ -140,8 +140,9 @@ test('C2: masters who withhold the catalogue hold up no revocation', async () =>
 });
 
 test('A4: a Vault whose owner names the catalogue reads its sources without the masters', async () => {
-  const { genesis } = masters.world;
-  catalogues = new Catalogues(genesis, masters, store.learn.bind(store), semanticVersion(genesis.catalogue));
+  const { genesis, genesisDigest } = masters.world;
+  const manifest = manifestOf({ semanticVersion: semanticVersion(genesis.catalogue) });
+  ({ catalogues } = await withTerms({ store, masters, genesis, genesisDigest, manifest }));
   await aFile();
   silenceMasters();
   await aLoader(() => sources).readDue();

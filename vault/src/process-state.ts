@@ -10,6 +10,7 @@ import { Liveness } from './liveness.ts';
 import type { SourceLoader } from './loading.ts';
 import type { Maintenance } from './maintenance.ts';
 import type { Catalogues } from './masters/catalogues.ts';
+import type { AcceptedTerms } from './permissions/accepted-terms.ts';
 import type { Approvals } from './permissions/approvals.ts';
 import type { DeclaredAccess } from './permissions/declared-access.ts';
 import { IMPORTING, SERVING, STOPPING, summaryOf } from './readiness.ts';
@@ -34,6 +35,7 @@ export class ProcessState {
   store: VaultStore | undefined;
   maintenance: Maintenance | undefined;
   catalogues: Catalogues | undefined;
+  terms: AcceptedTerms | undefined;
   approvals: Approvals | undefined;
   access: DeclaredAccess | undefined;
   uses: UseLog | undefined;
@@ -75,6 +77,7 @@ export const startProbes = (listen: string, state: ProcessState): Promise<VaultP
     waitingRequests: () => state.approvals?.waiting ?? 0,
     suspendedSubmitters: () => state.store?.suspensions.submitters.length ?? 0,
     isChangeWaiting: () => state.catalogues?.waiting !== undefined,
+    isPolicyWaiting: () => state.terms?.waitingPolicy !== undefined,
     isErasureWaiting: () => state.maintenance?.isErasureWaiting === true,
     logDifferences: () => state.uses?.differences ?? 0,
   });

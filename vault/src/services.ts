@@ -8,9 +8,10 @@ import type { VaultProbes } from './health.ts';
 import type { SourceLocations } from './import/readers/reader.ts';
 import { SourceLoader } from './loading.ts';
 import { Maintenance } from './maintenance.ts';
-import { acceptedVersion, Catalogues } from './masters/catalogues.ts';
+import { Catalogues } from './masters/catalogues.ts';
 import { vaultReading } from './masters/certified.ts';
 import { openVault, type OpenVault } from './open-vault.ts';
+import { AcceptedTerms } from './permissions/accepted-terms.ts';
 import { Approvals } from './permissions/approvals.ts';
 import { DeclaredAccess } from './permissions/declared-access.ts';
 import { LiveManifest } from './permissions/live-manifest.ts';
@@ -80,6 +81,7 @@ export const openServices = async ({ config, log, state, probes, cleanup }: Serv
 
   const { context, notes, sealRules } = await taskServices(config, store, log, cleanup);
   state.catalogues = context.catalogues;
+  state.terms = context.terms;
   state.approvals = context.approvals;
   state.access = context.access;
   const uses = new UseLog(context);
@@ -110,8 +112,18 @@ const taskServices = async (config: VaultConfig, store: VaultStore, log: Logger,
     onFault: (master, code) => log.warn({ master, code }, 'a master did not serve'),
   });
   cleanup.defer(() => masters.close());
-  const catalogues = new Catalogues(genesis, masters, store.learn.bind(store), acceptedVersion(genesis, manifest));
   const policies = new PolicyCache(genesis, masters);
+  const installedImage = env.SCS_INSTALLED_IMAGE;
+  const terms = await AcceptedTerms.open({
+    store,
+    masters,
+    genesis,
+    genesisDigest,
+    manifest,
+    policies,
+    installedImage,
+  });
+  const catalogues = new Catalogues(genesis, masters, store.learn.bind(store), terms);
   const pace = new ReplyDelay({ now: () => performance.now(), sleep });
   const approvals = await Approvals.open(store, manifest, now);
   const access = new DeclaredAccess({ store, masters, manifest, approvals, catalogues });
@@ -138,6 +150,7 @@ const taskServices = async (config: VaultConfig, store: VaultStore, log: Logger,
     manifest,
     catalogues,
     policies,
+    terms,
     pace,
     mostPods: env.SCS_MOST_PODS,
     approvals,

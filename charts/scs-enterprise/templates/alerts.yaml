@@ -106,6 +106,13 @@ spec:
           annotations:
             summary: The group has changed its tables, and the Vault's owner has not accepted that.
             runbook_url: "{{ $runbook }}#vaulttablechangewaiting"
+        - alert: VaultPolicyChangeWaiting
+          expr: scs_vault_policy_change_waiting{ {{- $here }}} == 1
+          for: 5m
+          labels: { severity: warning }
+          annotations:
+            summary: The group has raised its privacy limit or allowed other enclaves, and the Vault's owner has not accepted that.
+            runbook_url: "{{ $runbook }}#vaultpolicychangewaiting"
         - alert: RecoveryOpen
           expr: max(scs_vault_condition{ {{- $here }},reason="RecoveryOpen"}) == 1
           labels: { severity: critical }

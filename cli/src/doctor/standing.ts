@@ -104,7 +104,7 @@ export const groupStanding = (metrics: readonly MasterMetricValues[]): HealthSta
 /** A healthy Vault has these conditions true. */
 const HEALTH_CONDITIONS = ['Ready', 'MastersUncontested', 'ManifestApplied', 'EnclavesStart'];
 /** A Vault that shows one of these conditions needs its owner. */
-const OWNER_CONDITIONS = ['TablesAccepted', 'ColumnsSupplied', 'VolumesSized'];
+const OWNER_CONDITIONS = ['TablesAccepted', 'PolicyAccepted', 'ColumnsSupplied', 'VolumesSized'];
 
 /** Sums up a Vault by its first failing condition, or else by one that needs its owner. */
 export const vaultStanding = ({ metadata, status }: ShownVault, now: number): HealthStatus => {

@@ -113,6 +113,8 @@ export interface AgentConfig {
   readonly renewal?: { readonly mirror: string | undefined };
   /** The sidecar's measurement in simulation, if the chart knows it. */
   readonly measurement?: string | undefined;
+  /** The newest release's measurement or host data. Its Vaults accept it, because the owner has installed it. */
+  readonly installedImage?: string | undefined;
   /** Annotations for Kata, once the initdata has been read. */
   readonly guest?: Readonly<Record<string, string>>;
   /** How often the group's masters were recovered. Set once the genesis file has been read. */

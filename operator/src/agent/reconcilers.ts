@@ -149,7 +149,7 @@ const vaultContextOf = (agent: RunningAgent, guard: AdmissionGuard, startChecks?
     cluster,
     masters,
     get config() {
-      return configAt(agent);
+      return { ...configAt(agent), installedImage: agent.releases[0].identity };
     },
     events,
     enterprise: identity,

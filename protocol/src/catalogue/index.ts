@@ -26,6 +26,7 @@ export {
   type Link,
 } from './catalogue.ts';
 export { identifierName, identifiersOf, unapprovedJoin, type Identifier } from './identifiers.ts';
+export { onlyTightens } from './tightening.ts';
 export { connectedTables, unapprovedSides, unapprovedTables } from './joined-tables.ts';
 export {
   domainNamed,

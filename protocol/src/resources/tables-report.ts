@@ -1,5 +1,5 @@
 /**
- * A Vault's report on its tables to its agent and its owners: unaccepted changes of the catalogue,
+ * A Vault's report on its tables to its agent and its owners: unaccepted votes,
  * columns without data, and lost imports (rule S1).
  */
 import * as z from 'zod';
@@ -18,6 +18,8 @@ export type MissingImports = z.infer<typeof MissingImports>;
 export const TablesReport = z.object({
   /** The group has voted for other tables than those that the owner has accepted. */
   isChangeWaiting: z.boolean(),
+  /** The ways in which the policy in force allows more than the owner has accepted. */
+  policyChanges: z.array(z.string()).optional(),
   /** By table, the columns that it does not supply. A table without any import has no entry. */
   unsupplied: z.record(z.string(), z.array(z.string())),
   /** By table, the columns that the mappings of its imports clamp or drop. */
@@ -53,7 +55,8 @@ export const missingImportsNotice = ({ count, tables, named }: MissingImports, v
 };
 
 /** Returns the conditions that are false, for the Vault's status and the owners' console. */
-export const tableNotices = ({ isChangeWaiting, awaited, missing }: TablesReport, vault: string): Notice[] => {
+export const tableNotices = (report: TablesReport, vault: string): Notice[] => {
+  const { isChangeWaiting, policyChanges, awaited, missing } = report;
   const [namespace, name] = vault.split('/');
   const notices: Notice[] = [];
   if (missing) notices.push(missingImportsNotice(missing, vault));
@@ -61,7 +64,13 @@ export const tableNotices = ({ isChangeWaiting, awaited, missing }: TablesReport
     notices.push({
       type: 'TablesAccepted',
       reason: 'CatalogueNotAccepted',
-      message: `The group has changed its tables. Read the change and accept it: kubectl symphony vault accept-tables ${name} -n ${namespace}`,
+      message: `The group has changed its tables. Read the change and accept it: kubectl symphony vault accept ${name} -n ${namespace}`,
+    });
+  if (policyChanges)
+    notices.push({
+      type: 'PolicyAccepted',
+      reason: 'PolicyNotAccepted',
+      message: `The group's policy ${policyChanges.slice(0, 2).join(', and ')}. The Vault keeps its accepted terms. Read the change and accept it: kubectl symphony vault accept ${name} -n ${namespace}`,
     });
   if (awaited.length > 0)
     notices.push({

@@ -118,10 +118,19 @@ export const VaultSpec = z.object({
     .array(Hex(48))
     .max(32)
     .default([])
-    .describe('Enclave measurements accepted, of slices and joiners; a subset of the policy; empty = the policy.'),
+    .describe(
+      'The only enclave measurements that it accepts, of slices and joiners; empty = those of the accepted policy.',
+    ),
   semanticVersion: DigestHex.optional().describe(
-    "The only version of the group's tables that it serves; absent = that of the genesis in a pilot, and elsewhere any.",
+    "Accepts this version of the group's tables, as `vault accept` sets it; absent = the last accepted one stays.",
   ),
+  acceptedPolicy: z
+    .string()
+    .regex(/^[1-9][0-9]{0,8}-[0-9a-f]{64}$/)
+    .optional()
+    .describe(
+      "Accepts this policy's privacy limit and enclaves, as `vault accept` sets it; absent = the last accepted one stays.",
+    ),
   limits: z
     .array(
       z.object({

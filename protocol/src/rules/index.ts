@@ -125,3 +125,4 @@ export { roundPlans } from './resolution/train-plan.ts';
 export { CPU_OVERRUN, Incident, incidentState } from './uses/incidents.ts';
 export { taskUnitsLeft, taskUnitsOf } from './homes/limits.ts';
 export { isHomeCommand, withVoucher } from './homes/vouchers.ts';
+export { policyPin } from './governance/governance-record.ts';

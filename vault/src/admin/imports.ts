@@ -113,9 +113,7 @@ const groundOf = ({ grant, basis = '' }: FileQuery): Ground | undefined => {
 
 export interface ImportServices {
   readonly store: VaultStore;
-  readonly catalogues?:
-    | Pick<Catalogues, 'followsVotes' | 'learnInForce' | 'problemWith' | 'waitingCatalogue'>
-    | undefined;
+  readonly catalogues?: Pick<Catalogues, 'learnInForce' | 'problemWith' | 'waitingCatalogue'> | undefined;
   readonly tables?: (() => Promise<TablesReport>) | undefined;
 }
 

@@ -24,7 +24,7 @@ test('an owner whose Vault reaches no master is told so, and what to check', asy
     store,
     upkeep: new Maintenance({ ...common, keeper, place: undefined }),
     activation: activationCommands({ ...common, keyFolder: undefined }),
-    catalogues: { followsVotes: true, learnInForce: unanswered, problemWith: unanswered, waitingCatalogue: unanswered },
+    catalogues: { learnInForce: unanswered, problemWith: unanswered, waitingCatalogue: unanswered },
   };
   const admin = await startAdmin(services, socketPath(data), silent);
   onTestFinished(async () => {

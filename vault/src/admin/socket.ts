@@ -60,6 +60,7 @@ import { eraseForOwner, listUnconfirmed, recordConsent, SUBJECT_UNKNOWN } from '
 import type { Maintenance } from '../maintenance.ts';
 import { MAX_SUBJECT_LENGTH } from '../store/subjects/subjects.ts';
 import type { VaultStore } from '../store/vault-store.ts';
+import type { AcceptedTerms } from '../permissions/accepted-terms.ts';
 import { CatalogueError } from '../masters/catalogues.ts';
 import { LogError, type UseLog } from '../uses/use-log.ts';
 import { answerDocuments } from './documents.ts';
@@ -125,13 +126,14 @@ const readSources = async (
  */
 const learnLatestVote = async (catalogues: ImportServices['catalogues']): Promise<void> => {
   try {
-    if (catalogues?.followsVotes) await catalogues.learnInForce();
+    await catalogues?.learnInForce();
   } catch (error) {
     if (!(error instanceof MastersUnavailable)) throw error;
   }
 };
 
 export interface AdminServices extends ImportServices {
+  readonly terms?: Pick<AcceptedTerms, 'waitingPolicy'> | undefined;
   readonly upkeep: Maintenance;
   readonly activation: ActivationCommands;
   readonly sources?: SourceLoader;
@@ -284,7 +286,7 @@ const permissionRoutes: Routes = async ({ store, approvals }, { route, request, 
 };
 
 const reportRoutes: Routes = async (
-  { store, catalogues, tables, sources, uses, dividends, attributes },
+  { store, catalogues, terms, tables, sources, uses, dividends, attributes },
   { route, url, request, say },
 ) => {
   switch (route) {
@@ -307,7 +309,8 @@ const reportRoutes: Routes = async (
       return dividends && showProofs(store, dividends, url.searchParams.get('after') ?? '', say);
     case 'POST /tables': {
       const waiting = await catalogues?.waitingCatalogue();
-      say(JSON.stringify({ served: store.catalogue, waiting, awaited: (await tables?.())?.awaited ?? [] }));
+      const awaited = (await tables?.())?.awaited ?? [];
+      say(JSON.stringify({ served: store.catalogue, waiting, policy: terms?.waitingPolicy, awaited }));
       return { ok: true };
     }
     case 'POST /catalogue':

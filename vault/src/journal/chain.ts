@@ -48,6 +48,7 @@ export type JournalKind =
   | 'join'
   | 'request'
   | 'key-changes'
+  | 'terms'
   | 'use'
   | 'incidents'
   | 'commit'

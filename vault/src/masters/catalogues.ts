@@ -4,9 +4,8 @@
  * A catalogue that does not match its digest is ignored, whoever sent it.
  */
 import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
-import { isPilot, type Genesis } from '@scs/protocol/governance';
+import type { Genesis } from '@scs/protocol/governance';
 import { decodeRecord } from '@scs/protocol/log';
-import type { VaultSpec } from '@scs/protocol/resources';
 import type { MastersPort } from '@scs/proto';
 import { CodedError } from '@scs/runtime';
 import { refusal } from '../refusal.ts';
@@ -15,17 +14,28 @@ import { refusal } from '../refusal.ts';
 const MAX_CATALOGUES = 1_000;
 const READ_OPTIONS = { timeoutMs: 8_000 } as const;
 
+/** The versions in force, as the masters show them. */
+export interface Vote {
+  readonly semanticVersion: string;
+  readonly policyVersion: number;
+}
+/** Returns undefined if the masters don't show that version. Throws MastersUnavailable. */
+export type FetchCatalogue = (version: string) => Promise<Catalogue | undefined>;
+
 /**
- * Returns the only catalogue version that the Vault accepts, or undefined if any will do. A table's
- * definition says whose a row is, which field a column reads, and which files are imported. So a
- * pilot's Vault takes none on the masters' word.
+ * A table's definition says whose a row is, which field a column reads, and which files are
+ * imported. So a Vault takes none on the masters' word (`permissions/accepted-terms.ts`).
  */
-export const acceptedVersion = (genesis: Genesis, manifest: VaultSpec): string | undefined =>
-  manifest.semanticVersion ?? (isPilot(genesis) ? semanticVersion(genesis.catalogue) : undefined);
+export interface AcceptedTables {
+  readonly tables: string;
+  readonly knowsTables: boolean;
+  readonly isSettled: boolean;
+  follow(vote: Vote, fetch: FetchCatalogue): Promise<void>;
+}
 
 export const NOT_ACCEPTED = refusal(
   'CatalogueNotAccepted',
-  `the group's tables are not those that this Vault's owner has accepted: the owner reads and accepts the change with "kubectl symphony vault accept-tables"`,
+  `the group's tables are not those that this Vault's owner has accepted: the owner reads and accepts the change with "kubectl symphony vault accept"`,
 );
 
 export class CatalogueError extends CodedError<'CatalogueInvalid'> {}
@@ -34,21 +44,27 @@ export class Catalogues {
   readonly #known = new Map<string, Catalogue>();
   readonly #masters: Pick<MastersPort, 'getLeaf'>;
   readonly #onLearnt: (catalogue: Catalogue, isInForce: boolean) => Promise<void>;
-  /** The version that the owner has pinned, if any (`acceptedVersion`). */
-  readonly #accepted: string | undefined;
+  readonly #terms: AcceptedTables | undefined;
+  /** The versions that were accepted since the start. A task that was admitted under one keeps it. */
+  readonly #served = new Set<string>();
+  /** A waiting version is compared each minute, and fetched once. */
+  #lastFetched: { readonly version: string; readonly catalogue: Catalogue } | undefined;
   /** The group's version, as the masters last showed it. */
   #voted: string | undefined;
   /** The version that the store was last told to use: the accepted one, or else the voted one. */
   #inForce: string | undefined;
 
-  /** `onLearnt` lets the store add the new catalogue's columns (`VaultStore.learn`). */
+  /**
+   * `onLearnt` lets the store add the new catalogue's columns (`VaultStore.learn`). Without `terms`,
+   * any version applies.
+   */
   constructor(
     genesis: Genesis,
     masters: Pick<MastersPort, 'getLeaf'>,
     onLearnt: (catalogue: Catalogue, isInForce: boolean) => Promise<void>,
-    accepted?: string,
+    terms?: AcceptedTables,
   ) {
-    this.#accepted = accepted;
+    this.#terms = terms;
     this.#masters = masters;
     this.#onLearnt = onLearnt;
     this.#known.set(semanticVersion(genesis.catalogue), genesis.catalogue);
@@ -59,26 +75,25 @@ export class Catalogues {
    * its plan is the same under both, and a vote on another table stops nothing.
    */
   of(version: string): Catalogue | undefined {
-    return this.#known.get(this.#accepted ?? version);
+    return this.#known.get(this.#served.has(version) ? version : (this.#accepted ?? version));
   }
 
-  /** Whether each vote applies here without the owner's acceptance. */
-  get followsVotes(): boolean {
-    return this.#accepted === undefined;
+  get #accepted(): string | undefined {
+    return this.#terms?.tables;
   }
 
   /** The voted version, if the owner has accepted another. */
   get waiting(): string | undefined {
-    return this.#accepted && this.#accepted !== this.#voted ? this.#voted : undefined;
+    return this.#terms?.knowsTables && this.#accepted !== this.#voted ? this.#voted : undefined;
   }
 
   /**
    * Fetches the waiting version for the owner to read, without adopting it. Throws like `learn`.
    */
   async waitingCatalogue(): Promise<Catalogue | undefined> {
-    await this.learnInForce();
     // Silent masters must not look as if no change waited.
     await this.#learnVote();
+    await this.#adopt();
     const { waiting } = this;
     if (waiting === undefined) return undefined;
     const catalogue = await this.#fetch(waiting);
@@ -87,9 +102,13 @@ export class Catalogues {
   }
 
   async #fetch(version: string): Promise<Catalogue | undefined> {
+    if (this.#known.has(version)) return this.#known.get(version);
+    if (this.#lastFetched?.version === version) return this.#lastFetched.catalogue;
     const leaf = await this.#masters.getLeaf(`catalogue/${version}`, READ_OPTIONS);
     const catalogue = leaf && decodeRecord('catalogue', leaf.value);
-    return catalogue && semanticVersion(catalogue) === version ? catalogue : undefined;
+    if (!catalogue || semanticVersion(catalogue) !== version) return undefined;
+    this.#lastFetched = { version, catalogue };
+    return catalogue;
   }
 
   /** Says that the owner must accept a vote before the Vault can serve these tables. */
@@ -121,29 +140,53 @@ export class Catalogues {
    * Throws like `learn`.
    */
   async learnInForce(): Promise<void> {
-    await this.#learnVote().catch((error: unknown) => {
-      // An accepted version holds whatever the vote is, so the masters can't hold up an import.
-      if (this.#accepted === undefined) throw error;
-    });
+    await this.#hearVote();
+    await this.#adopt();
+  }
+
+  /** Tells the store which version to use. */
+  async #adopt(): Promise<void> {
     const version = this.#accepted ?? this.#voted;
-    if (version === undefined) return;
-    await this.learn(version);
+    // The store may have later tables than the genesis, which must not replace them.
+    if (version === undefined || this.#terms?.knowsTables === false) return;
+    await this.#learnVersion(version);
     const catalogue = this.of(version);
     if (!catalogue || version === this.#inForce) return;
     await this.#onLearnt(catalogue, true);
     this.#inForce = version;
+    this.#served.add(version);
+  }
+
+  /** Accepted terms hold whatever the vote is, so the masters can't hold up an import. */
+  async #hearVote(): Promise<void> {
+    await this.#learnVote().catch((error: unknown) => {
+      if (!this.#terms?.knowsTables) throw error;
+    });
   }
 
   async #learnVote(): Promise<void> {
     const leaf = await this.#masters.getLeaf('meta/', READ_OPTIONS);
-    if (leaf) this.#voted = decodeRecord('meta', leaf.value).semanticVersion;
+    if (!leaf) return;
+    const vote = decodeRecord('meta', leaf.value);
+    try {
+      await this.#terms?.follow(vote, (version) => this.#fetch(version));
+    } finally {
+      // A vote that needs no acceptance must not show as waiting meanwhile.
+      this.#voted = vote.semanticVersion;
+    }
   }
 
   /**
-   * Asks the masters for a version that is not known yet. Throws MastersUnavailable and StoreError.
+   * Learns the version by which a task of version `asked` is checked. Throws MastersUnavailable,
+   * CatalogueError and StoreError.
    */
   async learn(asked: string): Promise<void> {
-    const version = this.#accepted ?? asked;
+    const isNews = asked !== this.#voted && !this.#served.has(asked);
+    if (this.#terms && (isNews || !this.#terms.isSettled)) await this.learnInForce();
+    await this.#learnVersion(this.#accepted ?? asked);
+  }
+
+  async #learnVersion(version: string): Promise<void> {
     if (this.#known.has(version) || this.#known.size >= MAX_CATALOGUES) return;
     const catalogue = await this.#fetch(version);
     if (!catalogue) return;

@@ -1,16 +1,15 @@
 /**
- * The limits of a Vault in a pilot, which is a group without enclave hardware (rules A4, C5).
+ * The tasks that a Vault takes in a pilot, which is a group without enclave hardware (rules A4, C5).
  * Anybody can forge an attestation there, and the masters may certify anything. So the Vault
  * believes only its genesis, manifest, clock and journal. It knows its own pods by their TLS
  * certificates.
  */
-import { isPilot, periodsAYear, Policy, usages, type Genesis, type Usage } from '@scs/protocol/governance';
+import { isPilot, Policy, type Genesis } from '@scs/protocol/governance';
 import { Plan } from '@scs/protocol/plan';
-import { ruleFor, TaskSpec, type VaultSpec } from '@scs/protocol/resources';
-import { specProblem, subjectLimit, wholeMicroRho } from '@scs/protocol/rules';
+import { TaskSpec, type VaultSpec } from '@scs/protocol/resources';
+import { specProblem } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
 import * as z from 'zod';
-import type { ReserveRequest } from '../store/tasks/task-steps.ts';
 import { refusal, type Refusal } from '../refusal.ts';
 
 /** The allow-list. A field that plans gain later is refused until it is listed here. */
@@ -66,58 +65,6 @@ export const pilotRefusal = (record: TaskRecord, policy: Policy): Refusal | unde
   const { round: _round, ...submitted } = spec;
   const problem = specProblem(submitted, policy, { isFree: true });
   return problem === undefined ? undefined : refusal('SpecInvalid', problem);
-};
-
-/** Returns the manifest's limit on a usage for one period, in micro-rho, if it has one. */
-export const ownersLimit = ({ limits }: VaultSpec, usage: Usage): bigint | undefined => {
-  const ownerLimit = limits.find((limit) => limit.usage === usage)?.microRho;
-  return ownerLimit === undefined ? undefined : wholeMicroRho(ownerLimit);
-};
-
-const periodCountOf = ({ privacy: { yearlyLimit } }: Policy): number => (yearlyLimit ? periodsAYear(yearlyLimit) : 0);
-
-const MONTHS_PER_QUARTER = 3;
-
-/** Returns the start of the calendar quarter, or of the year if the policy has no quarters. */
-const periodStartAt = (now: Date, policy: Policy): number => {
-  const isQuarterly = periodCountOf(policy) > 1;
-  const month = now.getUTCMonth();
-  const firstMonth = isQuarterly ? month - (month % MONTHS_PER_QUARTER) : 0;
-  return Date.UTC(now.getUTCFullYear(), firstMonth);
-};
-
-/** Returns what all tasks of a calendar year may take together, in micro-rho. */
-export const pilotYearLimit = ({ policy }: Genesis, manifest: VaultSpec): bigint => {
-  const { vaultsPerPerson = 1 } = policy.privacy;
-  const periodLimits = usages.map((usage) =>
-    subjectLimit(policy, usage, vaultsPerPerson, ownersLimit(manifest, usage)),
-  );
-  return BigInt(periodCountOf(policy)) * periodLimits.reduce((sum, limit) => sum + limit);
-};
-
-/**
- * Returns a reservation's times and yearly limits. The task's `policy` only says whether a share is
- * for a quarter or for the year.
- */
-export const pilotTerms = (
-  genesis: Genesis,
-  manifest: VaultSpec,
-  policy: Policy,
-  { submitter, usage }: Pick<ReserveRequest, 'submitter' | 'usage'>,
-): Pick<ReserveRequest, 'time' | 'periodStart' | 'yearLimits'> => {
-  const now = new Date();
-  const yearLimit = pilotYearLimit(genesis, manifest);
-  const ownerLimit = ownersLimit(manifest, usage);
-  const percent = ruleFor(manifest, submitter)?.budgetPercent;
-  return {
-    time: now.getTime(),
-    periodStart: periodStartAt(now, policy),
-    yearLimits: {
-      all: yearLimit,
-      ...(ownerLimit !== undefined && { usage: BigInt(periodCountOf(genesis.policy)) * ownerLimit }),
-      ...(percent !== undefined && { submitter: (yearLimit * BigInt(percent)) / 100n }),
-    },
-  };
 };
 
 const NEEDS_ENCLAVES = ['matching', 'sharedNoise', 'receipts', 'activation'] as const;

@@ -15,6 +15,7 @@ import { DOMAIN } from '@scs/protocol/testing/sql/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { manifestOf, OURS, ROASTERY } from '../testing/a-group.ts';
+import type { AcceptedTerms } from './accepted-terms.ts';
 import {
   authorizationRefusal,
   heldTaskRefusal,
@@ -158,8 +159,9 @@ test.each([
 test.each([
   [query.semanticVersion, 'PlanMismatch'],
   ['ee'.repeat(32), 'CatalogueNotAccepted'],
-])('S6: another plan is blamed on the tables only if the owner accepted others (%#)', (semanticVersion, code) => {
-  expect(taskRefusal(withPlan({ where: [] }), under({ semanticVersion }))?.code).toBe(code);
+])('S6: another plan is blamed on the tables only if the owner accepted others (%#)', (tables, code) => {
+  const terms = { tables } as AcceptedTerms;
+  expect(taskRefusal(withPlan({ where: [] }), { ...under(), terms })?.code).toBe(code);
 });
 
 test.each([

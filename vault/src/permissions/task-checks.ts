@@ -34,11 +34,14 @@ import {
 } from '@scs/protocol/rules';
 import { authorizationMessage, type TaskRecord } from '@scs/protocol/task';
 import type { PolicyCache } from '@scs/proto';
+import type { AcceptedTerms } from './accepted-terms.ts';
 import { NOT_APPROVED, type Approvals } from './approvals.ts';
 import type { LiveManifest } from './live-manifest.ts';
-import { acceptedVersion, NOT_ACCEPTED, type Catalogues } from '../masters/catalogues.ts';
+import { NOT_ACCEPTED, type Catalogues } from '../masters/catalogues.ts';
 import { refusal, type Refusal } from '../refusal.ts';
-import { ownersLimit, pilotRefusal } from './pilot.ts';
+import { enclavesRefusal } from './images.ts';
+import { ownersLimit } from './limits.ts';
+import { pilotRefusal } from './pilot.ts';
 
 export interface TaskCheckContext {
   readonly genesis: Genesis;
@@ -51,6 +54,8 @@ export interface TaskCheckContext {
   /** The catalogues that governance has adopted since the genesis. */
   readonly catalogues?: Pick<Catalogues, 'of' | 'learn' | 'waiting'>;
   readonly policies?: PolicyCache;
+  /** Without them, each task's own policy applies, within a pilot's limit. */
+  readonly terms?: Pick<AcceptedTerms, keyof AcceptedTerms>;
   /** Without them, no statement is approved. */
   readonly approvals?: Approvals;
 }
@@ -259,9 +264,8 @@ const identifierRefusal = (
 };
 
 /** Explains why the Vault does not arrive at the certified plan. */
-const mismatchRefusal = ({ semanticVersion }: TaskRecord, { genesis, manifest }: TaskCheckContext): Refusal => {
-  const accepted = acceptedVersion(genesis, manifest);
-  if (accepted !== undefined && accepted !== semanticVersion) return NOT_ACCEPTED;
+const mismatchRefusal = ({ semanticVersion }: TaskRecord, { terms }: TaskCheckContext): Refusal => {
+  if (terms && terms.tables !== semanticVersion) return NOT_ACCEPTED;
   return refusal(
     'PlanMismatch',
     'the certified plan does not follow from the task’s terms by this Vault’s own resolution: do masters and Vault run the same version?',
@@ -306,7 +310,8 @@ const planRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext):
   return (
     identifierRefusal(plan, catalogue, context) ??
     resolutionRefusal(record, plan, context) ??
-    noiseRefusal(record, policy, context)
+    noiseRefusal(record, policy, context) ??
+    enclavesRefusal(plan, policy, context)
   );
 };
 

@@ -9,7 +9,7 @@
 import { readFile } from 'node:fs/promises';
 import { attestationFault, guestOf, STRICT } from '@scs/protocol/attestation';
 import { sha256Hex } from '@scs/protocol/core';
-import type { Genesis, Policy } from '@scs/protocol/governance';
+import type { Policy } from '@scs/protocol/governance';
 import { decodeRecord, type Records } from '@scs/protocol/log';
 import type { VaultSpec } from '@scs/protocol/resources';
 import {
@@ -32,14 +32,14 @@ import { UPLOADS } from '../store/receipts/erased-uploads.ts';
 import { expirePictures } from '../store/receipts/pictures.ts';
 import { subjectId } from '../store/subjects/subjects.ts';
 import type { StatementSender } from '../masters/statements.ts';
+import { imageProblem, type ImagesContext } from '../permissions/images.ts';
 import { ReaderQueue, type VerifiedParse } from './reader-queue.ts';
 import { corrected, fieldsOf, isConfident } from './fields.ts';
 import { isKeptAlready, keepReceipt, receiptById, receiptOf, receiptsOf, type ReceiptToKeep } from './receipt-rows.ts';
 import { claimReward, UNSCORED_CLAIMS, type Claimant } from './rewards.ts';
 import { DAY_MS, saveParseTask, saveVerdicts, sendBatch } from './tasks.ts';
 
-export interface ReceiptsOptions extends StatementSender {
-  readonly genesis: Genesis;
+export interface ReceiptsOptions extends StatementSender, ImagesContext {
   readonly manifest: Pick<VaultSpec, 'enterprise' | 'measurements' | 'receipts' | 'retired'>;
   /** The file with the key that the group's Vaults share for fingerprinting receipts. */
   readonly digestKeyFile: string | undefined;
@@ -192,7 +192,7 @@ export class Receipts {
 
   /** Says why a reader's enclave is not trusted, or returns undefined. */
   async #problemOf(enclave: ReaderEnclave): Promise<string | undefined> {
-    const { store, genesis, genesisDigest, manifest, now } = this.#options;
+    const { store, genesis, genesisDigest, now } = this.#options;
     const { policy, member } = this.#terms ?? (await this.#refreshTerms());
     const period = { from: now(), until: now() };
     const fault = attestationFault(
@@ -208,10 +208,7 @@ export class Receipts {
     if (fault) return fault.problem;
     const guest = guestOf(enclave.attestation, period);
     // A string is the reason why the attestation's report can't be read.
-    if (typeof guest === 'string') return guest;
-    const { measurement } = guest;
-    const isListed = manifest.measurements.length === 0 || manifest.measurements.includes(measurement);
-    return isListed ? undefined : `measurement ${measurement} is not in this Vault's spec.measurements`;
+    return typeof guest === 'string' ? guest : imageProblem(guest, this.#options);
   }
 
   /** Throws RequestRefused ConsentMissing, so that a file is not downloaded in vain. */

@@ -65,6 +65,7 @@ import { StoreVolume } from './store-volume.ts';
 import { addKey, removeKey, type KeyChange, type KeyChangeOutcome } from './subjects/subject-keys.ts';
 import { isUnnamed, recallName, subjectId } from './subjects/subjects.ts';
 import { AcceptedKeys, recordKeyChanges } from './accepted-keys.ts';
+import { recordTerms, type SavedTerms } from './saved-terms.ts';
 import { recordIncidents, Suspensions } from './suspensions.ts';
 import { commitTask, endTask, refreshTask, releaseTask, reserveTask, storeTaskOutput } from './tasks/task-steps.ts';
 import type { OutputToStore, ReserveOutcome, ReserveRequest, StoreOutputOutcome } from './tasks/task-steps.ts';
@@ -311,6 +312,13 @@ export class VaultStore {
     return this.#runStep('request', async ({ sql, journal }) => {
       await recordRequest(sql, entry);
       journal('request', entry);
+    });
+  }
+
+  saveTerms(terms: SavedTerms): Promise<void> {
+    return this.#runStep('terms', async ({ sql, journal }) => {
+      await recordTerms(sql, terms);
+      journal('terms', { terms });
     });
   }
 

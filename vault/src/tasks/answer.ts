@@ -3,7 +3,7 @@
  * against its rules and state, works out the task's limits, and reserves budget or refuses.
  */
 import { percentText } from '@scs/protocol/core';
-import { isPilot, type Policy } from '@scs/protocol/governance';
+import type { Policy } from '@scs/protocol/governance';
 import { ruleFor } from '@scs/protocol/resources';
 import type { TaskRecord } from '@scs/protocol/task';
 import { replenishmentText, questionOf } from '@scs/protocol/rules';
@@ -13,8 +13,8 @@ import { cachedRollbackRefusal } from '../masters/rollback-check.ts';
 import type { ReservationAnswer } from '../masters/statements.ts';
 import { NOT_APPROVED } from '../permissions/approvals.ts';
 import { incidentRefusal } from '../permissions/incident-reports.ts';
+import { withinAccepted, yearTerms } from '../permissions/limits.ts';
 import { newRequest } from '../permissions/new-request.ts';
-import { pilotTerms } from '../permissions/pilot.ts';
 import {
   lastDayRefusal,
   nonceOf,
@@ -135,9 +135,9 @@ const reserveRequestOf = async (
   kept: readonly KeptColumn[],
   context: AnswerContext,
 ): Promise<ReserveRequest | Refusal> => {
-  const { store, genesis, manifest, mostPods } = context;
+  const { store, manifest, mostPods } = context;
   const plan = record.plan!;
-  const limit = vaultBudgetLimit(plan, { ...context, policy }, record.vaultPart);
+  const limit = withinAccepted(vaultBudgetLimit(plan, { manifest, policy }, record.vaultPart), plan.usage, context);
   const percent = ruleFor(manifest, record.spec.submitter)?.budgetPercent;
   const study = context.approvals?.totalFor(record.spec.submitter, questionOf(record.spec, store.vault), record.name);
   if (study && 'code' in study) return study;
@@ -154,7 +154,7 @@ const reserveRequestOf = async (
     limit,
     study,
     time: record.resumedAt ?? record.history[0]?.time ?? 0,
-    ...(isPilot(genesis) && pilotTerms(genesis, manifest, policy, record.spec)),
+    ...yearTerms(context, policy, record.spec),
     quotas: manifest.quotas,
     ...(percent !== undefined && { share: (limit * BigInt(percent)) / 100n }),
     timeProblem: (size) => timeProblem({ record, vault: store.vault, policy, size, linked: links?.sizes, mostPods }),

@@ -11,10 +11,9 @@ import { silent as log } from '@scs/runtime/testing/loggers.ts';
 import { undoImport } from '../import/delivery/undo.ts';
 import { importRecords, type RecordOptions } from '../import/import.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { aGroup, manifestOf, OURS } from '../testing/a-group.ts';
+import { aGroup, manifestOf, OURS, withTerms } from '../testing/a-group.ts';
 import { DOMAIN } from '../testing/a-store.ts';
 import { aStore } from '../testing/store-for-test.ts';
-import { Catalogues } from '../masters/catalogues.ts';
 import { TaskFollower } from './follower.ts';
 import { tablesReport, unsuppliedFor } from './supply.ts';
 
@@ -126,9 +125,9 @@ test('S1: a repeated answer does not count an import that its snapshot lacks', a
   expect(await unsuppliedFor(record, [{ table: DOMAIN, column: 'age_group' }], context)).toEqual({ unsupplied: AGE });
 });
 
-test('C5: a pinned Vault shows a voted change to its owner, and does not take it', async () => {
+test('C5: a Vault shows a voted change to its owner, and does not take it', async () => {
   const { masters, context } = aGroup(store, aGenesis({ catalogue: first }));
-  const catalogues = new Catalogues(context.genesis, masters, store.learn.bind(store), semanticVersion(first));
+  const { catalogues } = await withTerms(context);
   expect(await catalogues.waitingCatalogue()).toBeUndefined();
   enact(masters.world, { kind: 'catalogue', changes });
   expect(semanticVersion((await catalogues.waitingCatalogue())!)).toBe(semanticVersion(second));

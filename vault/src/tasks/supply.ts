@@ -15,12 +15,14 @@ import type { Sql } from '../store/database/database.ts';
 import { laterFields, standingImports, type StandingImport } from '../store/imports/shapes.ts';
 import { eventsOf } from '../store/tasks/task-events.ts';
 import type { VaultStore } from '../store/vault-store.ts';
+import type { AcceptedTerms } from '../permissions/accepted-terms.ts';
 import type { Catalogues } from '../masters/catalogues.ts';
 
 export interface SupplyContext {
   readonly store: VaultStore;
   readonly manifest: Pick<VaultSpec, 'domains' | 'receipts'>;
   readonly catalogues?: Pick<Catalogues, 'waiting'> | undefined;
+  readonly terms?: Pick<AcceptedTerms, 'waitingPolicy'> | undefined;
 }
 
 interface LackingField {
@@ -120,11 +122,13 @@ const lackingColumns = async (
 };
 
 /**
- * Reports unsupplied, clamped and dropped columns, missing imports and a waiting change of tables. Throws StoreError.
+ * Reports unsupplied, clamped and dropped columns, missing imports and waiting votes. Throws StoreError.
  */
 export const tablesReport = (context: SupplyContext): Promise<TablesReport> =>
   context.store.database.read(async (sql) => {
     const report: TablesReport = { isChangeWaiting: Boolean(context.catalogues?.waiting), unsupplied: {}, awaited: [] };
+    const policy = context.terms?.waitingPolicy;
+    if (policy) report.policyChanges = [...policy.changes];
     for (const table of context.store.domains) {
       const lacking = (await lackingColumns(sql, context, table)) ?? [];
       if (lacking.length > 0) report.unsupplied[table] = lacking.map(({ column }) => column).toSorted();

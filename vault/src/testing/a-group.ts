@@ -5,8 +5,11 @@ import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { World } from '@scs/protocol/testing/world.ts';
+import { PolicyCache, type MastersPort } from '@scs/proto';
 import { WorldMasters } from '@scs/proto/testing/world-masters.ts';
+import { Catalogues } from '../masters/catalogues.ts';
 import { vaultReading } from '../masters/certified.ts';
+import { AcceptedTerms, type TermsContext } from '../permissions/accepted-terms.ts';
 import type { ReleaseContext } from '../tasks/release.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 
@@ -40,6 +43,16 @@ export const manifestOf = (more: object = {}): VaultSpec =>
 
 /** Masters that send our Vault its own part of a wide task, as its client asks them to. */
 export const mastersOf = (world: World): WorldMasters => new WorldMasters(world, vaultReading(OURS));
+
+/** Starts the Vault's accepted terms and its catalogues, as its process does. */
+export const withTerms = async <Context extends Omit<TermsContext, 'policies'> & { readonly masters: MastersPort }>(
+  context: Context,
+) => {
+  const { genesis, masters, store } = context;
+  const policies = new PolicyCache(genesis, masters);
+  const terms = await AcceptedTerms.open({ ...context, policies });
+  return { ...context, policies, terms, catalogues: new Catalogues(genesis, masters, store.learn.bind(store), terms) };
+};
 
 /** Vaults that the builders answer for. */
 export const OTHERS = ['birch/shoppers', 'cedar/shoppers'];

@@ -28,7 +28,7 @@ import { proofsOf, wholeLogProblem } from '../store/uses/use-journal.ts';
 import { openUses, readUses, type UseKey } from '../store/uses/use-queries.ts';
 import { countDifferences, hasUse, lastLoggedMiss, setLastLoggedMiss } from '../store/uses/use-table.ts';
 import type { VaultStore } from '../store/vault-store.ts';
-import { acceptedVersion, Catalogues } from '../masters/catalogues.ts';
+import { Catalogues } from '../masters/catalogues.ts';
 import type { CertifiedLeafReader } from '../masters/certified.ts';
 import { partOf } from '../masters/duty.ts';
 import { cachedRollbackRefusal, rollbackRefusal } from '../masters/rollback-check.ts';
@@ -77,12 +77,7 @@ export class UseLog {
   constructor(options: UseLogOptions) {
     const { genesis, masters } = options;
     // The caches are bounded, so the versions of old tasks must not fill those that new tasks need.
-    const catalogues = new Catalogues(
-      genesis,
-      masters,
-      () => Promise.resolve(),
-      acceptedVersion(genesis, options.manifest),
-    );
+    const catalogues = new Catalogues(genesis, masters, () => Promise.resolve(), options.terms);
     this.#context = { ...options, catalogues, policies: new PolicyCache(genesis, masters) };
   }
 

@@ -12,8 +12,8 @@ const joining = () => import('../group/joining.ts');
 const tableHashing = () => import('../group/table-hashing.ts');
 const tableNew = () => import('../group/table-new.ts');
 const vault = () => import('../enterprise/vault.ts');
+const vaultAccept = () => import('../enterprise/vault-accept.ts');
 const vaultAcceptKey = () => import('../enterprise/vault-accept-key.ts');
-const vaultAcceptTables = () => import('../enterprise/vault-accept-tables.ts');
 const vaultApprove = () => import('../enterprise/vault-approve.ts');
 const vaultCheck = () => import('../enterprise/vault-check.ts');
 const vaultConsole = () => import('../enterprise/vault-console.ts');
@@ -40,7 +40,8 @@ export const forOwners: readonly ListedCommand[] = [
   listed('vault check', vaultCheck, "check that the approvals in a Vault's manifest match their texts"),
   listed('vault resume', vaultResume, 'show why a submitter is suspended, and serve it again'),
   listed('vault accept-key', vaultAcceptKey, "let a submitter's new key take the place of its old one"),
-  listed('vault accept-tables', vaultAcceptTables, "read a change of the group's tables, and accept it"),
+  listed('vault accept', vaultAccept, 'read the votes that wait for you, and accept them'),
+  listed('vault accept-tables', vaultAccept, "accept only a change of the group's tables"),
   listed('vault imports', vault, 'show what each file brought, and what was left out'),
   listed('vault sources', vault, "read a Vault's sources now"),
   listed('vault receipts', vault, "read a Vault's folders of pictures now"),

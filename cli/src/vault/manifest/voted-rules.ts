@@ -11,12 +11,17 @@ export const VOTED_TABLES_OPTION = {
   },
 } satisfies Options;
 
-/** Returns the rules in force, with the tables of --catalogue if that is given. Throws ScsError. */
-export const votedRules = async (given: Invocation<'catalogue'>): Promise<GroupRules & RulesInForce> => {
+/** Returns the rules in force. Throws ScsError. */
+export const groupRules = async (given: Invocation): Promise<GroupRules & RulesInForce> => {
   const invocation = besideVault(given);
   const { genesis } = await findGenesis(invocation, () => connect(invocation));
-  const rules = { genesis, ...(await rulesInForce(invocation, genesis)) };
+  return { genesis, ...(await rulesInForce(invocation, genesis)) };
+};
+
+/** The same, with the tables of --catalogue if that is given. */
+export const votedRules = async (invocation: Invocation<'catalogue'>): Promise<GroupRules & RulesInForce> => {
+  const rules = await groupRules(invocation);
   if (invocation.texts('catalogue').length === 0) return rules;
-  const catalogue = await votedCatalogue(invocation, genesis);
+  const catalogue = await votedCatalogue(besideVault(invocation), rules.genesis);
   return { ...rules, catalogue, isCurrent: true };
 };

@@ -354,7 +354,7 @@ test('S1: a Vault with changed tables stays Ready and tells its owner', () => {
   const { status, register } = decide({ certified, health: { ...health, tables } });
   const messageOf = (type: string) => status.conditions?.find((one) => one.type === type)?.message;
   expect(status.state).toBe('Ready');
-  expect(messageOf('TablesAccepted')).toContain('vault accept-tables shoppers -n alder');
+  expect(messageOf('TablesAccepted')).toContain('vault accept shoppers -n alder');
   expect(messageOf('ColumnsSupplied')).toContain('does not supply retail.purchase.store');
   expect(register?.domains[0]?.unsupplied).toEqual(awaited);
 });

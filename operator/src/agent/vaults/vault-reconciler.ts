@@ -220,6 +220,7 @@ const WARNED_CONDITIONS = [
   'MastersUncontested',
   'SubmittersServed',
   'TablesAccepted',
+  'PolicyAccepted',
   'TasksAccepted',
   'ColumnsSupplied',
 ];

@@ -12,6 +12,9 @@ import type { Draft } from '../common/draft.ts';
 import { decideLeaf } from '../settlement/chain-leaves.ts';
 
 export const policyDigest = (policy: Policy): Digest<'policy'> => digest('policy', encodeCanonical(policy));
+
+/** Names a policy in a Vault's `spec.acceptedPolicy`. The version finds it, and the digest proves it. */
+export const policyPin = (policy: Policy): string => `${policy.version}-${policyDigest(policy)}`;
 export const epochDigest = (closed: EpochRecord): Digest<'epoch'> => digest('epoch', encodeCanonical(closed));
 
 /**

@@ -1,8 +1,7 @@
 /**
- * The yearly limits of a Vault in a pilot, which is a group without enclave hardware (rule A4). The
- * Vault sums the budget that tasks asked for in the calendar year, by its own clock. No
- * replenishment touches these sums, and they depend on no subject (B4). Later years count too, so a
- * clock that is set back frees nothing.
+ * The yearly limits that a Vault's owner has accepted (rules A4, C5). The Vault sums the budget that
+ * tasks asked for in the calendar year, by its own clock. No replenishment touches these sums, and
+ * they depend on no subject (B4). Later years count too, so a clock that is set back frees nothing.
  */
 import { percentText } from '@scs/protocol/core';
 import type { Sql } from '../database/database.ts';
@@ -10,7 +9,7 @@ import { IS_AMONG_ADDRESSES, type Counted, type QuotaRequest } from './quotas.ts
 
 const yearStart = (time: number): bigint => BigInt(Date.UTC(new Date(time).getUTCFullYear(), 0));
 
-/** A pilot's limits for one task, in micro-rho. */
+/** The limits for one task, in micro-rho. */
 export interface YearLimits {
   /** For all tasks of the year. */
   readonly all: bigint;
@@ -55,7 +54,7 @@ export const yearRefusal = async (
 };
 
 /**
- * The limit on opened slices. Masters can time each opening, and can have a task's pods start
+ * A pilot's limit on opened slices. Masters can time each opening, and can have a task's pods start
  * again. The limit is above the 7,700 cheapest tasks that a year of the policy `study` pays for.
  */
 export const MAX_OPENINGS_A_YEAR = 10_000n;

@@ -40,6 +40,7 @@ import { idOfCommitment } from '../snapshots/segment-rows.ts';
 import { addMembers, markActivated, markBatch, recordAudience } from '../audiences.ts';
 import { recordBinding } from '../tasks/join-bindings.ts';
 import { recordStudyTask } from '../budget/study-totals.ts';
+import { recordTerms } from '../saved-terms.ts';
 import { recordKeyChanges } from '../accepted-keys.ts';
 import { recordRequest } from '../statement-requests.ts';
 import { applySuccession } from '../succession.ts';
@@ -325,6 +326,7 @@ export const ENTRY_KINDS: { readonly [K in Kind]: EntryDeclaration<EntryOf<K>> }
   use: { ...IMPERSONAL, restore: (sql, entry, { sequence }) => replayUse(sql, entry, sequence) },
   incidents: { ...IMPERSONAL, restore: (sql, entry) => recordIncidents(sql, entry.incidents) },
   'key-changes': { ...IMPERSONAL, restore: (sql, entry) => recordKeyChanges(sql, entry.changes) },
+  terms: { ...IMPERSONAL, restore: (sql, entry) => recordTerms(sql, entry.terms) },
   request: { ...IMPERSONAL, restore: recordRequest },
   commit: {
     ...IMPERSONAL,

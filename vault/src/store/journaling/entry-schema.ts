@@ -23,6 +23,7 @@ import { VerdictsEntry } from '../receipts/verdicts.ts';
 import { AliasEntry } from '../subjects/aliases.ts';
 import { AwaitedErasure } from '../subjects/awaited-erasures.ts';
 import { BasesEntry, CoveredEntry } from '../subjects/bases.ts';
+import { SavedTerms } from '../saved-terms.ts';
 import { DueReadsEntry } from '../subjects/due-reads.ts';
 import { Succession } from '../succession.ts';
 import { NameKey, TwinsEntry } from '../subjects/twins.ts';
@@ -165,6 +166,7 @@ const CurrentEntry = z.discriminatedUnion('kind', [
   JoinBinding.extend({ kind: z.literal('join') }),
   z.object({ kind: z.literal('request'), number: z.int(), json: z.string() }),
   z.object({ kind: z.literal('key-changes'), changes: z.array(KeyChange) }),
+  z.object({ kind: z.literal('terms'), terms: SavedTerms }),
   z.object({ kind: z.literal('incidents'), incidents: z.array(Incident) }),
   UseEntry.extend({ kind: z.literal('use') }),
   z.object({ kind: z.literal('batch'), task, key: z.string(), members: z.string() }),

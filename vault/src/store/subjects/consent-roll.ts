@@ -48,6 +48,7 @@ const UNRELATED: readonly JournalKind[] = [
   'join',
   'request',
   'key-changes',
+  'terms',
   'use',
   'incidents',
   'commit',

@@ -63,7 +63,7 @@ export interface ReserveRequest {
   readonly limit: bigint;
   /** The task's admission time in the masters' log, in milliseconds. Quotas use it. */
   readonly time?: number;
-  /** In a pilot, `time` is the Vault's own, and so is the start of the share's period (A4). */
+  /** With these, `time` is the Vault's own, and so is the start of the share's period (C5). */
   readonly yearLimits?: YearLimits;
   readonly periodStart?: number;
   /** The task's line in the owners' log. The reservation opens only for its computation. */
@@ -116,7 +116,7 @@ const logAccess = ({ buffer, now }: TaskStepContext, what: AccessKind, { task, s
 
 type ReserveRefusal = Exclude<ReserveOutcome, { ok: true }>;
 
-/** Checks the submitter's quotas and share, the study's total, and a pilot's yearly limits. */
+/** Checks the submitter's quotas and share, the study's total, and the yearly limits. */
 const allowanceRefusal = async (
   { cache, flushed }: TaskStepContext,
   request: ReserveRequest,
@@ -154,8 +154,8 @@ const reservationRefusal = async (
   const beyondAllowance = await allowanceRefusal(step, request);
   if (beyondAllowance) return beyondAllowance;
   // Normally the task must fit the odometer, the budget used in its own tables. Subjects whom other
-  // tables' tasks have exhausted are then left out. A pilot's masters choose the limit, and could
-  // use that as a filter that no rule sees. So in a pilot the task must fit for everybody (A4).
+  // tables' tasks have exhausted are then left out. Under a yearly limit the masters choose the period's
+  // limit, and could use that as a filter that no rule sees. So the task must then fit for everybody (C5).
   const taken = request.yearLimits ? cache.highestCharge(request.usage) : cache.odometer(request.usage, request.domain);
   const left = request.limit - taken;
   if (request.ask <= left) return undefined;

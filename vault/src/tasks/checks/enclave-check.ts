@@ -15,6 +15,7 @@ import {
   type TaskRecord,
 } from '@scs/protocol/task';
 import { partOf } from '../../masters/duty.ts';
+import { imageProblem } from '../../permissions/images.ts';
 import { policyUnknown, taskPolicy, type TaskCheckContext } from '../../permissions/task-checks.ts';
 import { refusal, type Refusal } from '../../refusal.ts';
 
@@ -106,7 +107,7 @@ const attestationRefusal = (
   { record, period, host }: AttestationTerms,
   context: TaskCheckContext,
 ): Refusal | undefined => {
-  const { genesis, genesisDigest, manifest } = context;
+  const { genesis, genesisDigest } = context;
   const { attestation } = enclave;
   if (!attestation) return refusal('AttestationInvalid', 'the certified enclave has no attestation');
   const policy = taskPolicy(record, context);
@@ -114,10 +115,6 @@ const attestationRefusal = (
   const fault = attestationFault(attestation, identityOf(enclave, genesisDigest), genesis, policy, period, host);
   if (fault) return refusal(fault.code, fault.problem);
   const guest = guestOf(attestation, period);
-  const isListed = typeof guest !== 'string' && manifest.measurements.includes(guest.measurement);
-  if (manifest.measurements.length === 0 || isListed) return undefined;
-  return refusal(
-    'AttestationInvalid',
-    "the measurement is not in this Vault's spec.measurements: its operator may add it, once it is known to be the right program",
-  );
+  const problem = typeof guest === 'string' ? guest : imageProblem(guest, context);
+  return problem === undefined ? undefined : refusal('AttestationInvalid', problem);
 };

@@ -15,7 +15,7 @@ import { MAX_RUNS, type OpenRefusalCode, type OpenRequest } from '../../store/ta
 import { eventsOf, keepsBinding, type Binding } from '../../store/tasks/task-events.ts';
 import { computationDigest } from '../../uses/lines.ts';
 import { expiredTasks } from '../expiry.ts';
-import { ownersLimit } from '../../permissions/pilot.ts';
+import { ownersLimit } from '../../permissions/limits.ts';
 import { refusal, type Refusal } from '../../refusal.ts';
 import { cachedRollbackRefusal, type RollbackCheckContext } from '../../masters/rollback-check.ts';
 import type { TaskCheckContext } from '../../permissions/task-checks.ts';

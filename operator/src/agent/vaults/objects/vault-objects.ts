@@ -140,6 +140,7 @@ type PodSetting =
   | 'proxy'
   | 'trustedCa'
   | 'sponsor'
+  | 'installedImage'
   | 'vaultRequestPercent';
 type PodConfig = Pick<AgentConfig, PodSetting>;
 
@@ -196,6 +197,7 @@ const vaultContainer = (
       { name: 'SCS_DATA', value: '/var/lib/scs' },
       { name: 'SCS_DATA_KEY', value: '/etc/scs/data-key/key' },
       { name: 'SCS_MOST_PODS', value: String(config.helpers.mostPods) },
+      ...(config.installedImage ? [{ name: 'SCS_INSTALLED_IMAGE', value: config.installedImage }] : []),
       // A statement takes a thread, so with Node's four, reads could stall the writer.
       { name: 'UV_THREADPOOL_SIZE', value: '16' },
       ...extraVolumes.env,
