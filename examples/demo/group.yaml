@@ -11,7 +11,6 @@ submitters:
     kubernetesUsers: [roastery, "system:serviceaccount:roastery:scs-signer", "system:serviceaccount:roastery:weekly-report"]
     allocation: 10000
   - { name: stranger, kubernetesUsers: [stranger], allocation: 1000 }
-submitterNamespaces: [roastery, stranger]
 # A withdrawal from escrow ripens after longer than the longest task and its challenge window (K2).
 chain: { network: devnet, treasuryReserve: 1000, escrowDelay: 1h, escrowWindow: 24h }
 catalogue: catalogue.yaml

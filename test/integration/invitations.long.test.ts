@@ -10,11 +10,12 @@ import { writeKeyFolder } from '@scs/client/core';
 import { witnessRegistration } from '@scs/operator/internal/master/registrations.ts';
 import { addressOf } from '@scs/protocol/core';
 import { encodeGenesis, type Amendment } from '@scs/protocol/governance';
-import { API_VERSION, registrationName, type RegistrationSpec } from '@scs/protocol/resources';
+import { API_VERSION, registrationName, SUBMITTED_BY, type RegistrationSpec } from '@scs/protocol/resources';
 import { DOMAIN } from '@scs/protocol/testing/sql/sql.ts';
 import { masterKey } from '@scs/protocol/testing/keys.ts';
 import { ensureKubectl } from '../../tools/cluster/cluster.ts';
 import { kubectlOf, type Kubectl } from '../../tools/cluster/kubectl.ts';
+import { aTask, minimalSpec } from './crds/objects.ts';
 import { chartObjects } from './masters/chart-objects.ts';
 import { InProcessGroup, until } from './masters/group.ts';
 
@@ -112,7 +113,7 @@ test('a refused invitation makes no account', async () => {
   writeFileSync(at('other.bin'), encodeGenesis({ ...group.genesis, name: 'other' }));
   await expect(invite('roastery')).rejects.toThrow('The name roastery belongs to submitter');
   await expect(invite('oak', '-n', 'roastery')).rejects.toThrow('The group itself uses namespace roastery');
-  await expect(invite('oak', '--submitter', '-n', 'oak')).rejects.toThrow('Give -n with one of roastery');
+  await expect(invite('oak', '--submitter', '-n', 'oak')).rejects.toThrow('The masters serve no Tasks in oak');
   await expect(invite('oak', '--days=0')).rejects.toThrow('--days takes');
   await expect(invite('oak', '--server=api.example')).rejects.toThrow('cluster.server');
   await expect(invite('oak', `--genesis=${at('other.bin')}`)).rejects.toThrow('has another group');
@@ -266,4 +267,52 @@ test('N10: an owner revokes a certificate, which ends its open streams too', asy
   expect((await renewed.status({})).genesis).toBe(group.genesisDigest);
   stolen.close();
   renewed.close();
+});
+
+const doctor = async (): Promise<string> =>
+  (await symphony(['doctor', '-n', 'scs-system', `--kubeconfig=${group.plane.kubeconfig}`])).out;
+
+test("a second submitter is refused the first one's namespace, and gets its own by the advice", async () => {
+  await expect(invite('dairy', '--submitter')).rejects.toThrow(
+    /Namespace roastery is used by mill.*create namespace dairy.*\[roastery, dairy\]/s,
+  );
+  await expect(invite('dairy', '--submitter', '-n', 'roastery')).rejects.toThrow('is used by mill');
+  await kubectl('create', 'namespace', 'dairy');
+  await kubectl.applyText(await chartObjects(at('genesis.bin'), 'roastery,dairy'));
+  await invite('dairy', '--submitter');
+  await accept('dairy');
+  const reads = (...what: string[]) => may('dairy', 'list', ...what);
+  expect([await reads('tasks'), await reads('tasks', '-n=roastery'), await reads('configmaps', '-n=roastery')]).toEqual(
+    [true, false, false],
+  );
+});
+
+test('doctor names a namespace that release 10 shared, a renewal keeps it, and the manual moves a submitter', async () => {
+  await kubectl('create', 'serviceaccount', 'scs-master-0');
+  await kubectl('label', 'serviceaccount', 'scs-master-0', 'app.kubernetes.io/part-of=symphony');
+  await kubectl('delete', 'rolebinding', 'scs-member-dairy', '-n=dairy');
+  const role = ['--clusterrole=scs-submitter', '--serviceaccount=scs-members:dairy'];
+  await kubectl('create', 'rolebinding', 'scs-member-dairy', '-n=roastery', ...role);
+  await kubectl('label', 'rolebinding', 'scs-member-dairy', '-n=roastery', 'scp.symphony.foundation/member=dairy');
+  const readsShared = async (...flags: string[]): Promise<boolean> => {
+    await invite('dairy', '--submitter', '--renew', ...flags);
+    await accept('dairy');
+    return may('dairy', 'list', 'tasks', '-n=roastery');
+  };
+  expect(await readsShared()).toBe(true);
+  expect(await doctor()).toMatch(/^note +namespace\/roastery +dairy and mill can all read/m);
+  expect(await readsShared('--namespace=dairy')).toBe(false);
+  expect(await doctor()).not.toContain('can all read');
+});
+
+test("a namespace is not free while it has another submitter's Tasks", async () => {
+  await kubectl('create', 'namespace', 'former');
+  await kubectl.applyText(await chartObjects(at('genesis.bin'), 'roastery,dairy,former'));
+  const annotations = { [SUBMITTED_BY]: await kubectl('auth', 'whoami', '-o=jsonpath={.status.userInfo.username}') };
+  const task = aTask('left', { ...minimalSpec, submitter: addressIn('mill') });
+  await kubectl.apply({ ...task, metadata: { name: 'left', namespace: 'former', annotations } });
+  await expect(invite('bakery', '--submitter')).rejects.toThrow('Namespace former is used by mill');
+  await kubectl('delete', 'task/left', '-n=former');
+  await invite('bakery', '--submitter');
+  expect(JSON.parse(read('bakery.invitation'))).toMatchObject({ namespace: 'former' });
 });

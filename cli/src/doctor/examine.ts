@@ -17,6 +17,7 @@ import { lastComparison } from '../money/code-comparison.ts';
 import { loadBalancerFindings } from './load-balancers.ts';
 import { journalDiskFindings } from './journal-disk.ts';
 import { NOT_COMPLETED, olderRunFindings } from './older-runs.ts';
+import { sharedNamespaceFindings } from './shared-namespaces.ts';
 import { storageFindings, StorageSpec } from './vault-storage.ts';
 import { timeOf, workloadFindings, type Installed, type Workloads } from './workloads.ts';
 
@@ -141,6 +142,7 @@ export const examine = async (
     const isAnyRunning = workloads.pods.some(({ status }) => status?.phase === 'Running');
     if (isAnyRunning) findings.push(...(await attempt('masters', () => masterFindings(target, genesis))));
     findings.push(...(await attempt('open runs', () => taskFindings(target), 'waiting')));
+    findings.push(...(await attempt('namespaces', () => sharedNamespaceFindings(invocation), 'waiting')));
   }
   if (installed.agent) findings.push(...(await attempt('Vaults', () => vaultFindings(target, workloads))));
   return withoutRepeats(findings);

@@ -15,7 +15,6 @@ import { sharedKeyFile } from './shared-keys.ts';
 
 export const SEATS = ['0', '1', '2'];
 export const SYSTEM_NAMESPACE = 'scs';
-export const DEFAULT_NAMESPACES = ['analysts'];
 
 const COMMON_PRIVACY = { deltaExponent: 6, vaultsPerPerson: 3, minimumResultCardinality: 20 };
 /** The presets of `policy.privacy`. Shares are in basis points. */
@@ -96,6 +95,23 @@ export const GroupPolicy = z.looseObject({
   settlement: Fields.optional(),
 });
 
+interface Submitters {
+  readonly submitters: readonly { readonly name: string }[];
+  readonly submitterNamespaces?: readonly string[] | undefined;
+}
+
+/** Returns the namespaces for Tasks, in a group without homes. */
+export const taskNamespacesOf = ({ submitters, submitterNamespaces }: Submitters): readonly string[] =>
+  submitterNamespaces ?? (submitters.length > 1 ? submitters.map(({ name }) => name) : ['analysts']);
+
+/** Each founding submitter gets the namespace of its name, or else the next one that is free. */
+export const foundersNamespaces = (group: Submitters): { name: string; namespace: string | undefined }[] => {
+  const names = group.submitters.map(({ name }) => name);
+  const namespaces = taskNamespacesOf(group);
+  const free = namespaces.filter((namespace) => !names.includes(namespace));
+  return names.map((name) => ({ name, namespace: namespaces.includes(name) ? name : free.shift() }));
+};
+
 const GroupFile = z
   .strictObject({
     name: Name,
@@ -138,12 +154,13 @@ const GroupFile = z
     if (policy.vaultsPerPerson && typeof policy.privacy !== 'string' && 'vaultsPerPerson' in policy.privacy)
       refuse('policy', 'Give vaultsPerPerson once: here, or in privacy');
     const names = [...enterprises, ...submitters].map(({ name }) => name);
-    const submitterNamespaces =
-      homes?.flatMap((home) => home.namespaces) ?? group.submitterNamespaces ?? DEFAULT_NAMESPACES;
+    const submitterNamespaces = homes?.flatMap((home) => home.namespaces) ?? taskNamespacesOf(group);
     const namespaces = [SYSTEM_NAMESPACE, ...submitterNamespaces, ...enterprises.map(({ name }) => name)];
     for (const name of repeatedIn(names)) refuse('submitters', `Two members are called ${name}`);
     for (const name of repeatedIn(namespaces))
       refuse(homes ? 'homes' : 'submitterNamespaces', `Namespace ${name} would have two owners`);
+    for (const { name } of foundersNamespaces(group).filter(({ namespace }) => !namespace))
+      refuse('submitterNamespaces', `Submitter ${name} has no namespace: add one, so that no other reads its Tasks`);
   })
   .superRefine(({ homes, addresses, time, chain, enterprises, submitters, submitterNamespaces }, context) => {
     if (!homes) return;

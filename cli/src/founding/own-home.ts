@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
 import { readPublicFile, ScsError } from '@scs/client/core';
 import { readPublicKey } from '../keys/seat-file.ts';
-import { DEFAULT_NAMESPACES, SEATS, type GroupFile } from './group-file.ts';
+import { SEATS, taskNamespacesOf, type GroupFile } from './group-file.ts';
 import type { GroupFolder } from './group-folder.ts';
 import { sharedKeyFile } from './shared-keys.ts';
 
@@ -28,7 +28,7 @@ const checkSharedKey = async (folder: GroupFolder, groupFile: string, identity: 
 /** An operator's home is the one whose masters' keys are in its folder. Throws ScsError. */
 export const ownHome = async (folder: GroupFolder, group: GroupFile, groupFile: string): Promise<OwnHome> => {
   const seats = SEATS.map(Number);
-  if (!group.homes) return { masters: seats, namespaces: group.submitterNamespaces ?? DEFAULT_NAMESPACES };
+  if (!group.homes) return { masters: seats, namespaces: taskNamespacesOf(group) };
   const keys = folder.at('keys');
   const isHere = (identity: string): boolean => existsSync(folder.at('keys', identity));
   const held = seats.filter((seat) => isHere(`master-${seat}`));

@@ -24,6 +24,9 @@ export const useSystem = (script: ScenarioScript<DemoData>): void =>
     async () => {
       installedValues = script.enterpriseValues;
       system = await setUp(CLUSTER, undefined, script);
+      // The stranger challenges the roastery's Tasks, and tries its own key on their results.
+      const role = ['--clusterrole=scs-submitter', '--user=stranger'];
+      await system.kubectl('create', 'rolebinding', 'challenger', '-n', 'roastery', ...role);
       await Promise.all([startCoupons(system), onChain('submitter-roastery', 'account', 'deposit', MORE_ESCROW)]);
     },
     () => system?.stop(),

@@ -1,6 +1,7 @@
 import { cpSync, globSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { V1RoleBinding } from '@kubernetes/client-node';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { parse, parseAllDocuments, stringify } from 'yaml';
 import { parseEpsilon } from '@scs/protocol/core';
@@ -18,6 +19,7 @@ const MEMBERS = {
   enterprises: [{ name: 'alder', contributesCompute: true }],
   submitters: [{ name: 'mill', kubernetesUsers: ['ann'], allocation: 5 }],
 };
+const RIVALS = { ...MEMBERS, submitters: [...MEMBERS.submitters, { name: 'dairy', kubernetesUsers: ['bob'] }] };
 
 let home: string;
 const at = (path: string): string => join(home, path);
@@ -178,6 +180,21 @@ test.each([
   expect(parse(read('study/values.yaml'))).toHaveProperty('chain', { urls });
 });
 
+test.each([
+  [undefined, { mill: 'ann', dairy: 'bob' }],
+  [['north', 'mill', 'spare'], { mill: 'ann', north: 'bob' }],
+])('with the namespaces %j, each founding submitter has a role only in its own', async (submitterNamespaces, users) => {
+  await found({ ...RIVALS, submitterNamespaces });
+  const bindings = parseAllDocuments(read('study/secrets.yaml'))
+    .map((one) => one.toJS() as V1RoleBinding)
+    .filter(({ kind }) => kind === 'RoleBinding')
+    .map(({ metadata, subjects }) => [metadata?.namespace, subjects?.map(({ name }) => name).join()]);
+  expect(bindings).toEqual(Object.entries(users));
+  expect(parse(read('study/values.yaml'))).toMatchObject({
+    submitterNamespaces: submitterNamespaces ?? ['mill', 'dairy'],
+  });
+});
+
 test('other choices do not replace a genesis', async () => {
   await found();
   const before = written();
@@ -196,6 +213,7 @@ test.each([
   [{ profile: 'simulation', chain: DEVNET }, /Nobody could ever pay/],
   [{ profile: 'hardware', chain: DEVNET }, /enclave.roots/],
   [{ ...MEMBERS, submitters: [{ name: 'alder' }] }, /Two members are called alder/],
+  [{ ...RIVALS, submitterNamespaces: ['analysts'] }, /Submitter dairy has no namespace/],
   [{ submitterNamespaces: ['scs'] }, /Namespace scs would have two owners/],
 ])('%j is refused, and leaves nothing', async (change, message) => {
   const { code, err } = await found(change);

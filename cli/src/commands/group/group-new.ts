@@ -5,7 +5,7 @@ import { allocationsOf, encodeGenesis, genesisDigest, isPilot, type Genesis } fr
 import { readSeed, readText, rememberedFolder, ScsError, SETTINGS_FILE, UsageError } from '@scs/client/core';
 import { chainInstallation, pluginChainUrl } from '../../founding/chain-installation.ts';
 import { FUNDS_TO_PUBLISH } from '../../founding/contracts.ts';
-import { readGroupFile, SEATS, SYSTEM_NAMESPACE, type GroupFile } from '../../founding/group-file.ts';
+import { foundersNamespaces, readGroupFile, SEATS, SYSTEM_NAMESPACE, type GroupFile } from '../../founding/group-file.ts';
 import {
   GENESIS_FILE,
   GroupFolder,
@@ -126,17 +126,20 @@ const ensureGenesis = async (
   return genesis;
 };
 
-/** Returns the namespaces, the masters' Secrets, and the bindings that let the founders submit. */
+/** Returns the namespaces, the masters' Secrets, and the bindings that let each founder submit in its own. */
 const mastersObjects = async (
   folder: GroupFolder,
+  group: GroupFile,
   { masters, namespaces }: OwnHome,
   actors: Genesis['actors'],
 ): Promise<object[]> => {
-  const users = actors.flatMap(({ kubernetesUsers }) => kubernetesUsers.map((name) => ({ kind: 'User', name })));
   const objects = [SYSTEM_NAMESPACE, ...namespaces].map(namespaceObject);
   for (const seat of masters) objects.push(...(await secretsOf(folder.at('keys', `master-${seat}`), SYSTEM_NAMESPACE)));
-  if (users.length > 0)
-    objects.push(...namespaces.map((namespace) => binding({ name: 'submitters', namespace }, 'scs-submitter', users)));
+  for (const { name, namespace } of foundersNamespaces(group)) {
+    const { kubernetesUsers } = actors.find((actor) => actor.name === name)!;
+    const users = kubernetesUsers.map((user) => ({ kind: 'User', name: user }));
+    objects.push(binding({ name: `scs-founder-${name}`, namespace: namespace! }, 'scs-submitter', users));
+  }
   return objects;
 };
 
@@ -152,7 +155,7 @@ const writeInstallations = async (
     ...(group.profile === 'simulation' && { simulation: true }),
     genesis: await readText(folder.at(GENESIS_FILE), 'a genesis'),
   };
-  const objects = await mastersObjects(folder, home, actors);
+  const objects = await mastersObjects(folder, group, home, actors);
   const chain = chainInstallation(group, home, invocation.err);
   await folder.writeInstallation(invocation, [...objects, ...chain.secrets], {
     submitterNamespaces: home.namespaces,

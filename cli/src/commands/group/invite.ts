@@ -10,10 +10,10 @@ import { OPERATOR_OPTIONS, operatorsGroup, writePrivate, type GroupFolder } from
 import { grantAccess, MEMBERS_NAMESPACE } from '../../joining/access.ts';
 import { installedGenesis, Invitation, invitationDigest, invitationText } from '../../joining/invitation.ts';
 import { actorCalled } from '../../joining/objects.ts';
+import { namespaceReaders, ownNamespace } from '../../joining/task-namespaces.ts';
 import { apiServerOf, homeOf, mastersOf, tryInvitation } from '../../joining/way-in.ts';
 import { simulatedChip } from '../../keys/generate.ts';
 import { defineCommand, type Invocation } from '../../shell/command.ts';
-import { kubectl } from '../../shell/programs.ts';
 
 const daysOf = ({ required }: Invocation<'days'>): number | 'unlimited' => {
   const days = required('days');
@@ -22,34 +22,22 @@ const daysOf = ({ required }: Invocation<'days'>): number | 'unlimited' => {
   throw new UsageError('--days takes 1 to 9999, or unlimited.');
 };
 
-const namesOf = ({ positionals, text }: Invocation<'out'>, role: Invitation['role']): string[] => {
+const namesOf = ({ positionals, text }: Invocation<'out'>): string[] => {
   const names = [...new Set(positionals)];
   if (names.length === 0 || names.some((name) => !Registration.shape.name.safeParse(name).success))
     throw new UsageError("Give the member's name: at most 63 lowercase letters, digits and dashes.");
   if (names.length > 1 && text('out') !== undefined)
     throw new UsageError('Each member needs its own file. Leave out --out, or invite one at a time.');
-  if (names.length > 1 && role === 'enterprise' && text('namespace') !== undefined)
-    throw new UsageError('Each enterprise needs its own namespace. Leave out -n, or invite one at a time.');
+  if (names.length > 1 && text('namespace') !== undefined)
+    throw new UsageError('Each member needs its own namespace. Leave out -n, or invite one at a time.');
   return names;
 };
 
-/**
- * Chooses and checks the new member's namespace. The masters serve the namespaces in which the
- * chart has bound their role.
- */
 const namespaceOf = async (invocation: Invocation<never, 'submitter'>, name: string): Promise<string> => {
-  const bindings = ['rolebindings', '--all-namespaces', '--field-selector=metadata.name=scs-master-tasks'];
-  const listed = await kubectl(invocation, ['get', ...bindings, '--output=jsonpath={.items[*].metadata.namespace}']);
-  const served = listed.split(' ');
-  const isSubmitter = invocation.flag('submitter');
-  if (isSubmitter && listed === '')
-    throw new UsageError(
-      'This cluster has no namespace for Tasks. Let another operator invite, or add one by vote (docs/operate/seats.md).',
-    );
-  const namespace = invocation.text('namespace') ?? (isSubmitter && served.length === 1 ? listed : name);
-  if (isSubmitter && !served.includes(namespace))
-    throw new UsageError(`The masters serve no Tasks in ${namespace}. Give -n with one of ${served.join(', ')}.`);
-  if (!isSubmitter && [...served, invocation.required('system-namespace'), MEMBERS_NAMESPACE].includes(namespace))
+  const readers = await namespaceReaders(invocation);
+  if (invocation.flag('submitter')) return ownNamespace(invocation, readers, name, invocation.text('namespace'));
+  const namespace = invocation.text('namespace') ?? name;
+  if ([...readers.keys(), invocation.required('system-namespace'), MEMBERS_NAMESPACE].includes(namespace))
     throw new UsageError(`The group itself uses namespace ${namespace}. Give the enterprise another by -n.`);
   return namespace;
 };
@@ -99,7 +87,7 @@ and works until the member joins, for at most three days. Another invitation of 
     namespace: {
       short: 'n',
       value: 'NS',
-      help: "the enterprise's namespace, or that of the submitter's Tasks (default: NAME, or the only one)",
+      help: "the enterprise's namespace, or that of the submitter's Tasks (default: NAME, or a free one)",
     },
     days: {
       value: 'NUMBER',
@@ -126,7 +114,7 @@ and works until the member joins, for at most three days. Another invitation of 
   arguments: Infinity,
   run: async (invocation) => {
     const role = invocation.flag('submitter') ? 'submitter' : 'enterprise';
-    const names = namesOf(invocation, role);
+    const names = namesOf(invocation);
     const days = daysOf(invocation);
     const { folder, genesis } = await operatorsGroup(invocation);
     const genesisFile = await installedGenesis(invocation, genesis);
