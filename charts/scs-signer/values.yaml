@@ -4,7 +4,7 @@ genesis: ""
 # The Secret in the release's namespace that holds the submitter's key folder.
 # @schema {pattern: "^[a-z0-9.-]{1,253}$"}
 keySecret: scs-signer-keys
-# The namespace in which Tasks are applied and answers appear. It must exist. By default it is the release's, where readers of answers can also read the key.
+# The namespace in which Tasks are applied and answers appear. Required. It must exist, and differ from the release's, which has the key.
 # @schema {pattern: "^[a-z0-9-]{0,63}$"}
 taskNamespace: ""
 # The users who may spend the submitter's money and budget, as `kubectl auth whoami` names them. This or `groups` is required.

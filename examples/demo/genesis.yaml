@@ -11,7 +11,7 @@ enterprises:
   - { keys: keys/enterprise-cedar, namespace: cedar, contributesCompute: true, allocation: 1000 }
 submitters:
   - keys: keys/submitter-roastery
-    kubernetesUsers: [roastery, "system:serviceaccount:roastery:scs-signer", "system:serviceaccount:roastery:weekly-report"]
+    kubernetesUsers: [roastery, "system:serviceaccount:roastery-signer:scs-signer", "system:serviceaccount:roastery:weekly-report"]
     allocation: 10000
   - { keys: keys/submitter-stranger, kubernetesUsers: [stranger], allocation: 1000 }
 # A withdrawal from escrow ripens after longer than the longest task and its challenge window (K2).

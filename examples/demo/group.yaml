@@ -8,7 +8,7 @@ enterprises:
   - { name: cedar, contributesCompute: true, allocation: 1000 }
 submitters:
   - name: roastery
-    kubernetesUsers: [roastery, "system:serviceaccount:roastery:scs-signer", "system:serviceaccount:roastery:weekly-report"]
+    kubernetesUsers: [roastery, "system:serviceaccount:roastery-signer:scs-signer", "system:serviceaccount:roastery:weekly-report"]
     allocation: 10000
   - { name: stranger, kubernetesUsers: [stranger], allocation: 1000 }
 # A withdrawal from escrow ripens after longer than the longest task and its challenge window (K2).

@@ -69,7 +69,7 @@ const CHARTS = {
     texts: [/"other.example\/vault:1"/, /SCS_MEASUREMENT, value: "[0-9a-f]{96}"/],
   },
   'scs-signer': {
-    set: 'users={ann},group.kubeconfigSecret=scs-group',
+    set: 'users={ann},taskNamespace=questions,group.kubeconfigSecret=scs-group',
     names: ['scs-signer'],
     texts: [/kind: CustomResourceDefinition/],
   },

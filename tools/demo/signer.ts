@@ -11,7 +11,7 @@ import { imageSpec } from '../images/specs.ts';
 import type { ClusterUnderTest } from './cluster-under-test.ts';
 import { repository } from './folders.ts';
 import type { DemoGroup } from './group.ts';
-import { helm, until, type DemoSystem } from './system.ts';
+import { helm, namespaceObject, SIGNER_NAMESPACE, until, type DemoSystem } from './system.ts';
 
 const SIGNER = 'scs-signer';
 /** The submitter's namespace, and its Kubernetes user. */
@@ -26,11 +26,14 @@ export const buildSigner = async (): Promise<UnpackedImage> => assembleImage(awa
 export const installSigner = async (
   kubectl: Kubectl,
   group: DemoGroup,
-  { images, values }: ClusterUnderTest,
+  { images, values, admitPods }: ClusterUnderTest,
 ): Promise<void> => {
   const create = (...args: readonly string[]) => kubectl('create', '-n', ROASTERY, ...args);
+  const keys = `--from-file=${group.keys('submitter-roastery')}`;
+  await kubectl.apply(namespaceObject(SIGNER_NAMESPACE));
   await Promise.all([
-    create('secret', 'generic', 'scs-signer-keys', `--from-file=${group.keys('submitter-roastery')}`),
+    admitPods([SIGNER_NAMESPACE]),
+    kubectl('create', '-n', SIGNER_NAMESPACE, 'secret', 'generic', 'scs-signer-keys', keys),
     create('role', 'answers', '--verb=get', '--resource=secrets'),
     create('rolebinding', 'answers', '--role=answers', `--user=${ROASTERY}`),
   ]);
@@ -39,12 +42,12 @@ export const installSigner = async (
     'install',
     SIGNER,
     join(repository, 'charts', SIGNER),
-    `--namespace=${ROASTERY}`,
+    `--namespace=${SIGNER_NAMESPACE}`,
     `--set-file=genesis=${group.genesisFile}`,
-    `--set=users={${ROASTERY}},image.signer=${images.signer},${LIMITS}`,
+    `--set=users={${ROASTERY}},taskNamespace=${ROASTERY},image.signer=${images.signer},${LIMITS}`,
     ...values,
   );
-  await kubectl('rollout', 'status', '-n', ROASTERY, `deployment/${SIGNER}`, '--timeout=400s');
+  await kubectl('rollout', 'status', '-n', SIGNER_NAMESPACE, `deployment/${SIGNER}`, '--timeout=400s');
 };
 
 /** Waits for a Task's answer. Unlike `kubectl wait`, this throws as soon as the Task stalls. */

@@ -28,8 +28,10 @@ export const NEWCOMER = 'dogwood';
 /** The enterprise that keeps the roastery's members (examples/campaign-lift). */
 export const CLUB = 'club';
 export const submitterNamespaces = ['roastery', 'stranger'];
+/** The roastery's signer keeps its key here, away from its answers. */
+export const SIGNER_NAMESPACE = 'roastery-signer';
 /** The namespaces that the demo and its tour make. */
-export const NAMESPACES = [SYSTEM, ...enterprises, NEWCOMER, CLUB, ...submitterNamespaces];
+export const NAMESPACES = [SYSTEM, ...enterprises, NEWCOMER, CLUB, ...submitterNamespaces, SIGNER_NAMESPACE];
 export const TEE_LABEL = 'feature.node.kubernetes.io/cpu-security.sev.snp.enabled';
 const GAS = 1_000_000_000;
 

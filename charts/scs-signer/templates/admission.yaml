@@ -11,7 +11,7 @@ spec:
   matchConstraints:
     matchPolicy: Equivalent
     namespaceSelector:
-      matchLabels: { kubernetes.io/metadata.name: {{ include "signer.taskNamespace" . | quote }} }
+      matchLabels: { kubernetes.io/metadata.name: {{ .Values.taskNamespace | quote }} }
     objectSelector: {}
     resourceRules:
       - apiGroups: [scp.symphony.foundation]

@@ -1,4 +1,4 @@
-{{- $tasks := include "signer.taskNamespace" . }}
+{{- $tasks := .Values.taskNamespace }}
 {{- $policy := include "signer.policy" . }}
 {{- $signer := list (dict "kind" "ServiceAccount" "name" "scs-signer" "namespace" .Release.Namespace) | toJson }}
 apiVersion: v1

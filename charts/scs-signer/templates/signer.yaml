@@ -42,7 +42,7 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           env:
             - { name: SCS_NAMESPACE, value: {{ .Release.Namespace | quote }} }
-            - { name: SCS_TASK_NAMESPACE, value: {{ include "signer.taskNamespace" . | quote }} }
+            - { name: SCS_TASK_NAMESPACE, value: {{ .Values.taskNamespace | quote }} }
             - { name: SCS_GROUP_NAMESPACE, value: {{ include "signer.groupNamespace" . | quote }} }
             {{- if .Values.group.kubeconfigSecret }}
             - { name: SCS_GROUP_KUBECONFIG, value: /etc/scs/group/kubeconfig }

@@ -1,4 +1,4 @@
-{{- $policy := print "scs-quorum-" (include "signer.taskNamespace" .) }}
+{{- $policy := print "scs-quorum-" .Values.taskNamespace }}
 # This policy only warns, and the signer does not rely on it.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -10,7 +10,7 @@ spec:
   matchConstraints:
     matchPolicy: Equivalent
     namespaceSelector:
-      matchLabels: { kubernetes.io/metadata.name: {{ include "signer.taskNamespace" . | quote }} }
+      matchLabels: { kubernetes.io/metadata.name: {{ .Values.taskNamespace | quote }} }
     objectSelector: {}
     resourceRules:
       - apiGroups: [scp.symphony.foundation]

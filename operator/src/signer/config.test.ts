@@ -4,7 +4,6 @@ import { ENVIRONMENT } from './testing/environment.ts';
 
 test.each([
   [{}, { namespace: 'signer', taskNamespace: 'roastery', groupNamespace: 'roastery', healthPort: 8081 }],
-  [{ SCS_TASK_NAMESPACE: undefined }, { taskNamespace: 'signer', groupNamespace: 'signer' }],
   [{ SCS_GROUP_NAMESPACE: 'far' }, { taskNamespace: 'roastery', groupNamespace: 'far' }],
   [{ SCS_HEALTH_PORT: '9000' }, { healthPort: 9000 }],
   [{ SCS_MAX_FEE_PER_DAY: '12.00000001' }, { limits: { feePerTask: 2_000_000_000n, feePerDay: 1_200_000_001n } }],
@@ -15,6 +14,7 @@ test.each([
 
 test.each([
   ['SCS_POLICY', ''],
+  ['SCS_TASK_NAMESPACE', undefined],
   ['SCS_MAX_FEE_PER_DAY', undefined],
   ['SCS_MAX_FEE_PER_DAY', '-1'],
   ['SCS_MAX_FEE_PER_TASK', '0.123456789'],

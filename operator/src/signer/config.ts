@@ -16,7 +16,7 @@ const epsilon = z
 
 const Environment = z.object({
   SCS_NAMESPACE: text,
-  SCS_TASK_NAMESPACE: text.optional(),
+  SCS_TASK_NAMESPACE: text,
   SCS_GROUP_NAMESPACE: text.optional(),
   SCS_GROUP_KUBECONFIG: text.optional(),
   SCS_SYSTEM_NAMESPACE: text.optional(),
@@ -58,11 +58,10 @@ export const readConfig = (environment: NodeJS.ProcessEnv): SignerConfig => {
   const parsed = Environment.safeParse(environment);
   if (!parsed.success) throw new Error(`the environment is not valid:\n${z.prettifyError(parsed.error)}`);
   const env = parsed.data;
-  const taskNamespace = env.SCS_TASK_NAMESPACE ?? env.SCS_NAMESPACE;
   return {
     namespace: env.SCS_NAMESPACE,
-    taskNamespace,
-    groupNamespace: env.SCS_GROUP_NAMESPACE ?? taskNamespace,
+    taskNamespace: env.SCS_TASK_NAMESPACE,
+    groupNamespace: env.SCS_GROUP_NAMESPACE ?? env.SCS_TASK_NAMESPACE,
     groupKubeconfig: env.SCS_GROUP_KUBECONFIG,
     systemNamespace: env.SCS_SYSTEM_NAMESPACE,
     keysFolder: env.SCS_KEYS,

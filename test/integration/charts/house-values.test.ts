@@ -51,7 +51,7 @@ beforeAll(async () => {
         ...limits('agent', 'sponsor', 'doctor', 'slices.executor', 'slices.sidecar'),
       ),
     ),
-    helm.template('scs-signer', options('signer', 'users={ann},group.kubeconfigSecret=group,resources.limits.cpu=2')),
+    helm.template('scs-signer', options('signer', 'users={ann},taskNamespace=questions,group.kubeconfigSecret=group,resources.limits.cpu=2')),
   ]);
   objects = charts.flat();
   pods = [...podsOf(objects), ...(objects.filter(({ kind }) => kind === 'Pod') as Pod[])];
@@ -131,7 +131,7 @@ test("each cluster gets a role that lets view read, also without the masters' ch
 test.each([
   ['scs', 'simulation=true,devnet.enabled=true,submitterNamespaces={retail}', 3],
   ['scs-enterprise', 'simulation=true,masters={192.0.2.1:1,192.0.2.2:1,192.0.2.3:1}', 1],
-  ['scs-signer', 'users={ann},group.kubeconfigSecret=group', 1],
+  ['scs-signer', 'users={ann},taskNamespace=questions,group.kubeconfigSecret=group', 1],
 ] as const)('one switch ends all that %s adds to the built-in roles', async (chart, values, count) => {
   const aggregated = async (...set: string[]): Promise<Rendered[]> =>
     (await helm.template(chart, { namespace: 'any', set: [values, ...set] })).filter(({ metadata }) =>

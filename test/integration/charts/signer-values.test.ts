@@ -14,7 +14,7 @@ const helm = await openHelm();
 afterAll(() => helm.close());
 
 const render = (...set: readonly string[]) =>
-  helm.template('scs-signer', { namespace: 'keys', set: ['users={ann}', ...set] });
+  helm.template('scs-signer', { namespace: 'keys', set: ['users={ann}', 'taskNamespace=questions', ...set] });
 
 const configOf = (objects: readonly Rendered[]) => {
   const { template } = theOne(objects, 'Deployment', 'scs-signer').spec as { template: Pod };
@@ -30,26 +30,29 @@ test.each([
   [{ set: ['users={system:serviceaccount:keys:scs-signer}'] }, 'names the signer itself'],
   [{ set: ['groups={system:authenticated}'] }, 'includes the signer itself'],
   [{ set: ['groups={system:serviceaccounts:keys}'] }, 'includes the signer itself'],
-  [{ set: ['users={ann}', 'alerts.enabled=true'] }, 'needs networkPolicy.metricsFrom'],
+  [{ set: ['users={ann}'] }, 'taskNamespace must be another namespace than keys'],
+  [{ set: ['users={ann}', 'taskNamespace=keys'] }, 'whoever reads answers can read the key'],
+  [{ set: ['users={ann}', 'taskNamespace=questions', 'alerts.enabled=true'] }, 'needs networkPolicy.metricsFrom'],
   [{ set: ['users={ann}', 'limits.feePerDay=10 SYM'] }, '/limits/feePerDay'],
 ])('%j is refused: %s', async (options, message) => {
   expect(await helm.refusal('scs-signer', { namespace: 'keys', ...options })).toContain(message);
 });
 
-test("by default, everything is in the release's namespace of the masters' cluster", async () => {
+test("by default, signed Tasks go beside the applied ones, in the masters' cluster", async () => {
   const objects = await render('limits.feePerTask=12.5', 'limits.feePerDay=2000000');
   expect(configOf(objects)).toMatchObject({
-    taskNamespace: 'keys',
-    groupNamespace: 'keys',
+    namespace: 'keys',
+    taskNamespace: 'questions',
+    groupNamespace: 'questions',
     groupKubeconfig: undefined,
-    policy: 'scs-signer-keys',
+    policy: 'scs-signer-questions',
     limits: { feePerTask: 1_250_000_000n, feePerDay: 200_000_000_000_000n, epsilonPerTask: 500_000n },
   });
   expect(definitionsIn(objects)).toEqual([]);
 });
 
 test("in another cluster it brings the Task's definition, and needs no namespace of the group", async () => {
-  const remote = ['taskNamespace=questions', 'group.kubeconfigSecret=access', 'group.namespace=analysts'];
+  const remote = ['group.kubeconfigSecret=access', 'group.namespace=analysts'];
   const objects = await render(...remote);
   expect(configOf(objects)).toMatchObject({
     taskNamespace: 'questions',

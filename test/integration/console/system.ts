@@ -38,7 +38,7 @@ const policy = {
   settlement: { maxTasks: 100, maxDelayMs: 1000, maxEscrowAgeMs: 3_000_000 },
 };
 /** As in the demo, the roastery lets its signer and the CronJob of examples/ present its Tasks. */
-const presenters = ['weekly-report', 'scs-signer'].map((name) => `system:serviceaccount:roastery:${name}`);
+const presenters = ['roastery:weekly-report', 'signer:scs-signer'].map((name) => `system:serviceaccount:${name}`);
 const actors = aGenesis().actors.map((actor) =>
   actor.name === 'roastery' ? { ...actor, kubernetesUsers: [...actor.kubernetesUsers, ...presenters] } : actor,
 );

@@ -33,8 +33,8 @@ beforeAll(async () => {
   const helm = ending.adopt(await openHelm(), (one) => one.close());
   analyst = await kubectlOf(plane.user('analyst', ['system:masters']));
   await analyst('create', 'namespace', 'retail');
-  const set = ['users={analyst}', 'group.kubeconfigSecret=scs-group'];
-  await helm.install('signer', 'scs-signer', plane.kubeconfig, { namespace: 'retail', set });
+  const set = ['users={analyst}', 'taskNamespace=retail', 'group.kubeconfigSecret=scs-group'];
+  await helm.install('signer', 'scs-signer', plane.kubeconfig, { namespace: 'default', set });
   await until('the warning', async () => (await dryRun(LONG)).stderr.includes(WARNING) || undefined, PATIENCE);
 });
 afterAll(() => ending.disposeAsync());

@@ -16,7 +16,7 @@ import { openHelm, theOne } from '../charts/helm.ts';
 import { startSystem, type SystemOptions } from '../console/system.ts';
 import { until } from '../masters/group.ts';
 
-export const SIGNER = 'system:serviceaccount:roastery:scs-signer';
+export const SIGNER = 'system:serviceaccount:signer:scs-signer';
 export const POLICY = 'scs-signer-roastery';
 const namespace = 'roastery';
 const CLUSTER_ROLE = {
@@ -63,12 +63,13 @@ export const startRig = async (ending: AsyncDisposableStack, options: SystemOpti
   const { admin, plane } = group;
   group.chain.deposit(actorKey('roastery').address, parseSym('900'));
   const helm = ending.adopt(await openHelm(), (open) => open.close());
-  const values = { namespace, genesis: group.genesis, set: ['users={analyst}'] };
+  const values = { namespace: 'signer', genesis: group.genesis, set: ['users={analyst}', `taskNamespace=${namespace}`] };
   const installChart = () => helm.install('scs-signer', 'scs-signer', plane.kubeconfig, values);
   const ofMasters = await helm.template('scs', {
     set: ['simulation=true', 'devnet.enabled=true', 'submitterNamespaces={roastery}'],
   });
   await admin.apply(theOne(ofMasters, 'ClusterRole', 'scs-public-reader'), { kind: CLUSTER_ROLE });
+  await admin.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: values.namespace } });
   await installChart();
   const shownVaults = async () => JSON.parse(await system.command(['describe', 'purchase', '-o', 'json'])).vaults;
   await until('the Vaults are shown', async () => (await shownVaults())?.length === 3);
@@ -81,7 +82,8 @@ export const startRig = async (ending: AsyncDisposableStack, options: SystemOpti
     /** The one listed user. */
     analyst: group.clusterAs(plane.user('analyst'), 'kubectl'),
     environment: {
-      SCS_NAMESPACE: namespace,
+      SCS_NAMESPACE: values.namespace,
+      SCS_TASK_NAMESPACE: namespace,
       SCS_KEYS: system.at('roastery'),
       SCS_GENESIS: system.at('genesis.bin'),
       SCS_POLICY: POLICY,

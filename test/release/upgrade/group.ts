@@ -45,13 +45,14 @@ import {
   eventually,
   GROUP,
   inGroup,
+  moveSigner,
   operate,
   podsOf,
+  prepareSignersMove,
   untilUpgraded,
   upgradeEnterprise,
   upgradeMasters,
   upgradeMastersChart,
-  upgradeSigner,
 } from './operator.ts';
 import { whileAsking, type Releases, type Step, type UpgradeTrial } from './releases.ts';
 import { BURST, msPerTask } from './task-cost.ts';
@@ -170,12 +171,13 @@ const ask = async (): Promise<void> => {
   await Promise.all([askByPlugin(`during-${Date.now()}`), askBySigner(`during-applied-${Date.now()}`)]);
 };
 
-/** The old signer signs a Task just before its upgrade. */
-const upgradeBusySigner = async (): Promise<void> => {
+/** The old signer signs a Task just before its move, during which only the plugin asks. */
+const moveBusySigner = async (): Promise<void> => {
   const name = `during-applied-${Date.now()}`;
   await applyTask(name);
   await asSubmitter(`kubectl wait -n roastery task/${name} --for=jsonpath='{.status.signer.task}' --timeout=10m`);
-  await Promise.all([whileAsking(ask, upgradeSigner), signersAnswer(name)]);
+  await whileAsking(() => askByPlugin(`during-${Date.now()}`), moveSigner);
+  await signersAnswer(name);
 };
 
 const useOldPlugin = async (): Promise<void> => {
@@ -277,7 +279,8 @@ const steps = ({ checkout, plugin, measurement }: Releases): readonly Step[] => 
     ['its signer gets a frequent schedule', startFrequentSchedule],
     ['a master that does not come back stops the upgrade', () => whileAsking(ask, failOneMaster)],
     ['helm upgrade scs', () => whileAsking(ask, () => upgradeMasters('--set masters.resources.requests.cpu=100m'))],
-    ['helm upgrade scs-signer', upgradeBusySigner],
+    ["Helm names the signer's move, and the old one runs on", () => whileAsking(ask, prepareSignersMove)],
+    ['the signer moves away from its answers', moveBusySigner],
     ['the new signer leaves the resting Tasks alone', assertTasksRest],
     ['a certificate for the sponsor', makeSponsorsCertificate],
     ['helm upgrade scs-enterprise, three times', () => whileAsking(ask, upgradeEnterprises)],

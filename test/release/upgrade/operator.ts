@@ -2,14 +2,15 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { parseSym } from '@scs/protocol/core';
-import type { Task } from '@scs/protocol/resources';
+import { ActorSpec, type Task } from '@scs/protocol/resources';
 import { repository } from '../../../tools/release/artefact.ts';
 import { kubeconfigPath } from '../../../tools/cluster/cluster.ts';
 import { IMAGES } from '../../../tools/demo/cluster-under-test.ts';
 import { groupFolder } from '../../../tools/demo/folders.ts';
 import { forward } from '../../../tools/demo/port-forward.ts';
-import { until, type Images } from '../../../tools/demo/system.ts';
+import { SIGNER_NAMESPACE, until, type Images } from '../../../tools/demo/system.ts';
 import { shellsIn, type RunAs } from '../../group/pilot-members.ts';
+import { MOVE, signersMove } from '../../group/signer-move.ts';
 import { signedTasks } from './task-history.ts';
 
 export const GROUP = 'upgrade';
@@ -61,8 +62,24 @@ export const upgradeEnterprise = async (name: string, vault: string, measurement
     kubectl wait -n ${name} vault/${vault} --for=condition=Ready --timeout=10m`);
 };
 
-export const upgradeSigner = async (): Promise<void> => {
-  await helmUpgrade('scs-signer', 'roastery', `--wait ${newImages('signer')}`);
+/** The moved signer is a new user, who must present Tasks, and delete those of the old one. */
+const admitMovedSigner = async (): Promise<void> => {
+  const user = `system:serviceaccount:${SIGNER_NAMESPACE}:scs-signer`;
+  await operate(`kubectl symphony group amend --keys keys/submitter-roastery --add-user ${user}`);
+  const spec = await operate(`kubectl get actors -o 'jsonpath={.items[?(@.spec.displayName=="roastery")].spec}'`);
+  const { address, kubernetesUsers } = ActorSpec.parse(JSON.parse(spec));
+  const presenters = [{ address, kubernetesUsers: [...new Set([...kubernetesUsers, user])] }];
+  await upgradeMasters(`--set-json 'admission.presenters=${JSON.stringify(presenters)}'`);
+};
+
+/** The old signer shares a namespace with its answers, so Helm sends it to the upgrade notes. */
+export const prepareSignersMove = async (): Promise<void> => {
+  await assert.rejects(helmUpgrade('scs-signer', 'roastery', newImages('signer')), new RegExp(MOVE));
+  await admitMovedSigner();
+};
+
+export const moveSigner = async (): Promise<void> => {
+  await operate(`TASKS=roastery SIGNER=${SIGNER_NAMESPACE}\n${signersMove(`--wait ${newImages('signer')}`)}`);
   await untilUpgraded('scs-signer');
 };
 

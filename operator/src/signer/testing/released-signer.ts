@@ -20,9 +20,10 @@ type Format = keyof typeof FOLDERS;
 
 const at = (format: Format, name: string): string => join(import.meta.dirname, FOLDERS[format], name);
 
-/** The signers ran with these settings. */
+/** The signers ran with these settings, but in the namespace of their Tasks. */
 const environmentOf = (format: Format): NodeJS.ProcessEnv => ({
-  SCS_NAMESPACE: 'roastery',
+  SCS_NAMESPACE: 'signer',
+  SCS_TASK_NAMESPACE: 'roastery',
   SCS_KEYS: at(format, 'keys'),
   SCS_GENESIS: at(format, 'genesis.bin'),
   SCS_POLICY: 'scs-signer-roastery',
@@ -53,12 +54,18 @@ export interface TakeOver {
   readonly spending: () => Promise<{ signed: number; sent: ('recorded' | 'new')[] }>;
 }
 
+/** The upgrade notes move these Secrets into the signer's own namespace. */
+const moved = (object: KubeObject): KubeObject =>
+  object.kind === 'Secret' && /^scs-(question-|schedule-shares$)/.test(object.metadata.name)
+    ? { ...object, metadata: { ...object.metadata, namespace: 'signer' } }
+    : object;
+
 /** Starts a signer with the real client, at the cluster's time. It ends with the test. */
 export const takeOver = async ({ format, time, objects }: ReleasedCluster): Promise<TakeOver> => {
   const signer = new TestSigner(environmentOf(format));
   const { cluster, clock, context } = signer;
   clock.stepCivil(Date.parse(time) - clock.now());
-  for (const object of objects) cluster.put(object);
+  for (const object of objects) cluster.put(moved(object));
   for (const probe of PROBES)
     signer.failures.set(probe, new ApiError('Forbidden', 403, DENIAL.replaceAll('only-users', context.config.policy)));
 
