@@ -38,14 +38,14 @@ test.each([
   ['for file in *.tar; do\n  one\ndone\nlast\n', 2],
 ])('%j has %i commands', (block, count) => expect(commandCount(block)).toBe(count));
 
-test('three operators found and check a group with 40 commands', () => {
+test('three operators found and check a group with 37 commands', () => {
   const parties = { everybody: 3, 'the operator': 3, 'each operator': 3, 'the publisher': 1 };
   const unpacking = countOf('install-full.md', '## Before you begin', '## Found the group', parties);
   const founding = countOf('seats.md', '## Make the keys', '## Invite and admit members', parties);
-  expect(unpacking + founding).toBe(40);
+  expect(unpacking + founding).toBe(37);
 });
 
-test("one person, with a cluster for each of three hospitals, verifies a pilot's first answer with 38 commands", () => {
+test("one person, with a cluster for each of three hospitals, verifies a pilot's first answer with 37 commands", () => {
   const parties = {
     everybody: 1,
     "each cluster's administrator": 1,
@@ -56,5 +56,5 @@ test("one person, with a cluster for each of three hospitals, verifies a pilot's
     "each hospital in the operator's cluster": 0,
     'each hospital whose proxy has a password': 0,
   };
-  expect(countOf('install.md', '## Before you begin', 'kubectl symphony fit cox', parties)).toBe(38);
+  expect(countOf('install.md', '## Before you begin', 'kubectl symphony fit cox', parties)).toBe(37);
 });

@@ -13,8 +13,7 @@
 {{- if and $g.chain (not $nodes) }}{{ fail "chain.urls is required (Aptos fullnodes for masters 0, 1 and 2, ending in /v1), or devnet.enabled=true for development" }}{{ end -}}
 {{- if and .Values.chain.urlsSecret (or .Values.chain.urls .Values.chain.url .Values.devnet.enabled) }}{{ fail "chain.urlsSecret stands beside chain.urls, chain.url or devnet.enabled. Leave out all but one" }}{{ end -}}
 {{- if and .Values.chain.urls (ne (len .Values.chain.urls) 3) }}{{ fail (printf "chain.urls has %d entries: give three, for masters 0, 1 and 2" (len .Values.chain.urls)) }}{{ end -}}
-{{- $devnet := include "scs.devnetProblem" . -}}
-{{- if and $devnet (not .Release.IsUpgrade) }}{{ fail $devnet }}{{ end -}}
+{{- with include "scs.devnetProblem" . }}{{ fail . }}{{ end -}}
 {{- if not (or .Values.submitterNamespaces (include "scs.remoteSeats" .)) }}{{ fail "submitterNamespaces is required: the namespaces whose Tasks the masters serve, at least one" }}{{ end -}}
 {{- range $a := $g.actors }}
 {{- $ns := dig "enterprise" "namespace" "" $a }}
@@ -88,10 +87,7 @@ scs-register-{{ splitList "\n" .Values.genesis | rest | join "" | default "[]" |
 {{ join "," $addresses }}
 {{- end -}}
 
-{{/*
-What is wrong with devnet.enabled, if anything. An installation refuses it. An upgrade only names it (NOTES.txt), so that a group that runs on its
-devnet goes on.
-*/}}
+{{/* The fault of devnet.enabled, if it has one. */}}
 {{- define "scs.devnetProblem" -}}
 {{- if .Values.devnet.enabled -}}
 {{- if or .Values.chain.urls .Values.chain.url -}}

@@ -27,7 +27,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   chain: 'Check chain.urls, chain.apiKeySecret, proxy.url and your firewall.',
   master:
     "Check proxy.url and proxy.urlSecret, your firewall, and that masters lists this group's addresses in their order.",
-  isolation: 'Let the CNI enforce NetworkPolicies, or only TLS separates the parties.',
+  isolation: 'Install a CNI that enforces NetworkPolicies. Without one, every pod can reach any address.',
 };
 
 const stateOf = ({ status }: V1Pod): V1ContainerState | undefined => status?.containerStatuses?.[0]?.state;
@@ -39,11 +39,17 @@ const isOver = (pod: V1Pod): boolean => {
 };
 
 const checkFinding = ([name, problem]: [string, string]): HealthStatus => {
-  const isIsolation = name === 'isolation';
-  if (!problem)
-    return { name, mood: 'good', message: isIsolation ? 'A NetworkPolicy cuts a pod off.' : 'A pod reaches it.' };
+  const success = name === 'isolation' ? 'A NetworkPolicy cuts a pod off.' : 'A pod reaches it.';
+  if (!problem) return { name, mood: 'good', message: success };
   const firstWord = name.split(' ')[0]!;
-  return { name, mood: isIsolation ? 'waiting' : 'bad', message: `${problem}. ${ADVICE[firstWord]}` };
+  return { name, mood: 'bad', message: `${problem}. ${ADVICE[firstWord]}` };
+};
+
+/** No probe can try the policies that an administrator writes in place of the chart's. */
+const WITHOUT_POLICIES: HealthStatus = {
+  name: 'isolation',
+  mood: 'waiting',
+  message: 'networkPolicy.enabled is false, so only policies of your own keep these pods from any address.',
 };
 
 const podFindings = (pod: V1Pod, events: readonly CoreV1Event[]): HealthStatus[] => {
@@ -107,7 +113,8 @@ export const probeFindings = async (
     const events = await callApi(probesText, () =>
       core.listNamespacedEvent({ namespace, fieldSelector: 'type=Warning' }),
     );
-    return distinctSorted(ended.flatMap((pod) => podFindings(pod, events.items)));
+    const findings = ended.flatMap((pod) => podFindings(pod, events.items));
+    return distinctSorted(chart.policy ? findings : [...findings, WITHOUT_POLICIES]);
   } catch (cause) {
     if (!(cause instanceof ScsError) || cause.code !== 'NotFound') throw cause;
     throw new ScsError('NotFound', `They need their namespace. Run: kubectl create namespace ${namespace}`);

@@ -393,12 +393,10 @@ describe.each([
 });
 
 if (LONG_RUN)
-  test('an upgrade goes on with a devnet beside a chain, and names it', async () => {
+  test('an upgrade refuses a devnet beside a chain', async () => {
     const set = [...scsValues.set, 'chain.url=https://fullnode.example/v1'];
-    const told = await installed.helm.install('scs', 'scs', installed.plane.kubeconfig, { ...scsValues, set });
-    expect(told).toContain(
-      'CHECK YOUR VALUES: devnet.enabled=true stands beside chain.url, and the masters would settle on the devnet.',
-    );
+    const upgrade = installed.helm.install('scs', 'scs', installed.plane.kubeconfig, { ...scsValues, set });
+    await expect(upgrade).rejects.toThrow('devnet.enabled=true stands beside chain.url');
   });
 
 if (LONG_RUN)

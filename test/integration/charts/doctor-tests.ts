@@ -32,25 +32,36 @@ const statusOf = ({ spec }: V1Pod): V1PodStatus => {
   return { phase: 'Succeeded', containerStatuses: [{ ...container, state: { terminated } }] };
 };
 
+const endProbes = async (): Promise<void> => {
+  for (const pod of await pods()) {
+    const path = `${PODS}/${pod.metadata?.name}/status`;
+    await installed.api.send('PATCH', path, { status: statusOf(pod) }, 'application/merge-patch+json');
+  }
+};
+
 test("probes run under the chart's policy and without keys, are explained, and are removed", async () => {
   const running = doctor(chartIn('birch'), 'elsewhere');
   await expect.poll(pods, { timeout: 60_000 }).toHaveLength(5);
   const egress = (await policies()).flatMap(({ spec }) => spec?.egress ?? []);
   expect(theOne(chartIn('birch'), 'NetworkPolicy', 'scs-agent').spec).toHaveProperty('egress', egress);
-  for (const pod of await pods()) {
-    expect(pod.spec?.volumes).toBeUndefined();
-    const path = `${PODS}/${pod.metadata?.name}/status`;
-    await installed.api.send('PATCH', path, { status: statusOf(pod) }, 'application/merge-patch+json');
-  }
+  for (const pod of await pods()) expect(pod.spec?.volumes).toBeUndefined();
+  await endProbes();
   const { code, out } = await running;
   expect(code).toBe(1);
   expect(out).toMatch(/^ok +version /m);
   expect(out).toMatch(/^wrong +DNS +EAI_AGAIN.*networkPolicy\.dns/m);
   expect(out).toMatch(/^wrong +image +scs-executor:\S+ does not run: manifest unknown/m);
   expect(out).toMatch(/^ok +image +scs-vault:/m);
-  expect(out).toMatch(/^note +isolation +It got out/m);
+  expect(out).toMatch(/^wrong +isolation +It got out\. Install a CNI that enforces/m);
   expect(out).toMatch(/^ok +master 0 /m);
   expect([await pods(), await policies()]).toEqual([[], []]);
+});
+
+test('values that turn the NetworkPolicies off get a note, since nothing tries the isolation', async () => {
+  const running = doctor(chartIn('birch').filter(({ kind }) => kind !== 'NetworkPolicy'), 'elsewhere');
+  await expect.poll(pods, { timeout: 60_000 }).toHaveLength(4);
+  await endProbes();
+  expect((await running).out).toMatch(/^note +isolation +networkPolicy\.enabled is false/m);
 });
 
 test('an interrupt leaves no probe behind', async () => {

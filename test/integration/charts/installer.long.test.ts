@@ -10,7 +10,7 @@ const CORE = 'pods pods/log secrets configmaps services serviceaccounts persiste
 const GROUPS = [scp, 'apps', 'policy', 'events.k8s.io', 'networking.k8s.io', 'rbac.authorization.k8s.io'];
 const verbs = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
 
-test("only an installer who grants pods/exec needs it, and an upgrade keeps the Role's right", async () => {
+test("an installer needs pods/exec only to grant it, an upgrade keeps that right, and Helm names the guard's", async () => {
   await using ending = new AsyncDisposableStack();
   const plane = ending.adopt(await startControlPlane({ name: 'installer' }), (one) => one.stop());
   const helm = ending.adopt(await openHelm(), (one) => one.close());
@@ -42,6 +42,10 @@ test("only an installer who grants pods/exec needs it, and an upgrade keeps the 
   expect(await grantsExec(plane.kubeconfig)).toBe(true);
   expect(await grantsExec(installer)).toBe(true);
   expect(await grantsExec(installer, 'ownersExec=false')).toBe(false);
+
+  const elsewhere = ['masters={192.0.2.1:1,192.0.2.2:1,192.0.2.3:1}', 'aggregateClusterRoles=false'];
+  await expect(grantsExec(installer, ...elsewhere)).rejects.toThrow('set deletionGuard=false');
+  expect(await grantsExec(installer, ...elsewhere, 'deletionGuard=false')).toBe(false);
 });
 
 test('an upgrade refuses the values of trusted counters, and the upgrade notes remove them', async () => {
