@@ -57,7 +57,10 @@ export type ActorStanding = z.infer<typeof ActorStatus>;
 const Actor = z.object({ spec: ActorSpec, status: ActorStatus.optional() });
 export type Actor = z.infer<typeof Actor>;
 
-export const listActors = (invocation: Invocation, filter: { fieldSelector?: string } = {}): Promise<{ items: Actor[] }> =>
+export const listActors = (
+  invocation: Invocation,
+  filter: { fieldSelector?: string } = {},
+): Promise<{ items: Actor[] }> =>
   requestClusterObject(invocation, 'the actors', z.object({ items: z.array(Actor) }), (api) =>
     api.listClusterCustomObject({ group: GROUP, version: VERSION, plural: 'actors', ...filter }),
   );

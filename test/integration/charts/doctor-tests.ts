@@ -58,7 +58,10 @@ test("probes run under the chart's policy and without keys, are explained, and a
 });
 
 test('values that turn the NetworkPolicies off get a note, since nothing tries the isolation', async () => {
-  const running = doctor(chartIn('birch').filter(({ kind }) => kind !== 'NetworkPolicy'), 'elsewhere');
+  const running = doctor(
+    chartIn('birch').filter(({ kind }) => kind !== 'NetworkPolicy'),
+    'elsewhere',
+  );
   await expect.poll(pods, { timeout: 60_000 }).toHaveLength(4);
   await endProbes();
   expect((await running).out).toMatch(/^note +isolation +networkPolicy\.enabled is false/m);

@@ -51,7 +51,10 @@ beforeAll(async () => {
         ...limits('agent', 'sponsor', 'doctor', 'slices.executor', 'slices.sidecar'),
       ),
     ),
-    helm.template('scs-signer', options('signer', 'users={ann},taskNamespace=questions,group.kubeconfigSecret=group,resources.limits.cpu=2')),
+    helm.template(
+      'scs-signer',
+      options('signer', 'users={ann},taskNamespace=questions,group.kubeconfigSecret=group,resources.limits.cpu=2'),
+    ),
   ]);
   objects = charts.flat();
   pods = [...podsOf(objects), ...(objects.filter(({ kind }) => kind === 'Pod') as Pod[])];

@@ -63,7 +63,11 @@ export const startRig = async (ending: AsyncDisposableStack, options: SystemOpti
   const { admin, plane } = group;
   group.chain.deposit(actorKey('roastery').address, parseSym('900'));
   const helm = ending.adopt(await openHelm(), (open) => open.close());
-  const values = { namespace: 'signer', genesis: group.genesis, set: ['users={analyst}', `taskNamespace=${namespace}`] };
+  const values = {
+    namespace: 'signer',
+    genesis: group.genesis,
+    set: ['users={analyst}', `taskNamespace=${namespace}`],
+  };
   const installChart = () => helm.install('scs-signer', 'scs-signer', plane.kubeconfig, values);
   const ofMasters = await helm.template('scs', {
     set: ['simulation=true', 'devnet.enabled=true', 'submitterNamespaces={roastery}'],

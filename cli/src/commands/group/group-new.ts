@@ -5,7 +5,13 @@ import { allocationsOf, encodeGenesis, genesisDigest, isPilot, type Genesis } fr
 import { readSeed, readText, rememberedFolder, ScsError, SETTINGS_FILE, UsageError } from '@scs/client/core';
 import { chainInstallation, pluginChainUrl } from '../../founding/chain-installation.ts';
 import { FUNDS_TO_PUBLISH } from '../../founding/contracts.ts';
-import { foundersNamespaces, readGroupFile, SEATS, SYSTEM_NAMESPACE, type GroupFile } from '../../founding/group-file.ts';
+import {
+  foundersNamespaces,
+  readGroupFile,
+  SEATS,
+  SYSTEM_NAMESPACE,
+  type GroupFile,
+} from '../../founding/group-file.ts';
 import {
   GENESIS_FILE,
   GroupFolder,
