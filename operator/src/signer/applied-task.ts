@@ -71,3 +71,9 @@ export const costOf = ({ spec }: AppliedTask): WrittenCost => {
 
 export const namesBudget = ({ spec: { privacy } }: AppliedTask): boolean =>
   isRecord(privacy) && ('epsilon' in privacy || 'budget' in privacy);
+
+const isShown = ({ status }: AppliedTask, condition: string): boolean =>
+  status?.conditions?.some((one) => one.type === condition && one.status === 'True') ?? false;
+
+export const isShownReady = (task: AppliedTask): boolean => isShown(task, 'Ready');
+export const isShownStalled = (task: AppliedTask): boolean => isShown(task, 'Stalled');

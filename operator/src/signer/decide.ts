@@ -18,14 +18,13 @@ import { isApiError } from '../kube/errors.ts';
 import type { Secret } from '../kube/objects.ts';
 import { ownerUid } from '../kube/owner.ts';
 import { sameJson } from '../kube/same-json.ts';
-import { costOf, idOf, timingOf, type AppliedTask } from './applied-task.ts';
-import { isRecordOf, seemsFailed, type Dependents, type Observed, type Sighting } from './gather.ts';
+import { costOf, idOf, isShownReady, timingOf, type AppliedTask } from './applied-task.ts';
+import { seemsFailed, type Dependents, type Observed, type Sighting } from './gather.ts';
 import { signedTaskGone } from './masters/group.ts';
 import { answered, progressOfError, progressOfFailure, progressOfSigned, type Progress } from './progress.ts';
-import { VALID_SECONDS, type Failure, type QuestionRecord, type Step } from './records.ts';
+import { isRecordOf, VALID_SECONDS, type Failure, type QuestionRecord, type Step } from './records.ts';
 import { nextRunOf, timingProblem, withTiming } from './schedule/timetable.ts';
 import { answerSecret, claimsAnswerOf, holdsAnswerOf, isLabelledFor, type Source } from './secret.ts';
-import { isShownReady } from './status.ts';
 import { beforeCancelling, forNextPeriod, forRetry, isStale, STALE_RUN_MS, withStep } from './steps.ts';
 
 export type SecretAction =

@@ -8,7 +8,7 @@ import type { SignerContext } from './context.ts';
 import { hasFailed } from './masters/group.ts';
 import type { Masters } from './masters/masters.ts';
 import { authorRefusal } from './policy.ts';
-import type { Failure, QuestionRecord, Step } from './records.ts';
+import { isRecordOf, type Failure, type QuestionRecord, type Step } from './records.ts';
 import { answerName, type Source } from './secret.ts';
 import { allSteps } from './steps.ts';
 
@@ -41,9 +41,6 @@ export interface Observed extends Dependents {
   /** Newer steps that have failed, or are said to have. */
   readonly failed: readonly Sighting[];
 }
-
-export const isRecordOf = ({ metadata }: AppliedTask, { taskUid, generation }: QuestionRecord): boolean =>
-  taskUid === metadata.uid && generation === metadata.generation;
 
 export const seemsFailed = ({ step, signed, newFailure }: Sighting): boolean =>
   (step.failure ?? newFailure) !== undefined || (signed !== undefined && hasFailed(signed));

@@ -15,7 +15,7 @@ import type { Cluster } from '../kube/client.ts';
 import { ApiError } from '../kube/errors.ts';
 import * as kinds from '../kube/kinds.ts';
 import type { Secret } from '../kube/objects.ts';
-import { Cost, WrittenCost } from './applied-task.ts';
+import { Cost, WrittenCost, type AppliedTask } from './applied-task.ts';
 import { upgradeRecord } from './legacy/upgrade-record.ts';
 
 /** A step whose fate is unknown is never signed again, so its signature must outlast an outage. */
@@ -155,6 +155,9 @@ const QuestionRecord = WrittenCost.extend({
   ledger: z.array(Spending).optional(),
 });
 export type QuestionRecord = z.infer<typeof QuestionRecord>;
+
+export const isRecordOf = ({ metadata }: AppliedTask, { taskUid, generation }: QuestionRecord): boolean =>
+  taskUid === metadata.uid && generation === metadata.generation;
 
 interface Stored {
   readonly question: QuestionRecord;

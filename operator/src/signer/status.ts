@@ -21,12 +21,6 @@ const MAX_MESSAGE_BYTES = 2048;
 
 type Fee = NonNullable<TaskStatus['fee']>;
 
-const isShown = ({ status }: AppliedTask, phase: Progress['phase']): boolean =>
-  status?.conditions?.some((one) => one.type === phase && one.status === 'True') ?? false;
-
-export const isShownReady = (task: AppliedTask): boolean => isShown(task, 'Ready');
-export const isShownStalled = (task: AppliedTask): boolean => isShown(task, 'Stalled');
-
 /** The fee of the whole run, with the Tasks that found its keys and bounds. */
 const feeOfRun = ({ maxFee }: WrittenCost, step: Step, fee: Omit<Fee, 'maximum'>): Fee => {
   const plusEarlierCharges = (amount: string | undefined): string | undefined =>

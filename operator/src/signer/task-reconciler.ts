@@ -6,7 +6,7 @@ import { identityOf, refOf } from '../kube/kinds.ts';
 import { sameJson } from '../kube/same-json.ts';
 import type { Requeue } from '../kube/work-queue.ts';
 import { act } from './act.ts';
-import type { AppliedTask } from './applied-task.ts';
+import { isShownReady, type AppliedTask } from './applied-task.ts';
 import type { SignerContext } from './context.ts';
 import { decideDeleted, decideRecord, decideRun, decideSecret, type SecretAction } from './decide.ts';
 import { gather, gatherDeleted, recordAmong, type Observed } from './gather.ts';
@@ -16,7 +16,7 @@ import type { QuestionRecord } from './records.ts';
 import { decideRequeue } from './requeue.ts';
 import { shareStatus } from './schedule/review.ts';
 import { NotItsTurn } from './spending/turns.ts';
-import { accountOf, isShownReady, statusOf, type Account } from './status.ts';
+import { accountOf, statusOf, type Account } from './status.ts';
 import { allSteps } from './steps.ts';
 
 /** Cleans up after the deleted Tasks of this name. A question that `task` asks again goes on. */

@@ -1,6 +1,6 @@
 /** The figures behind the chart's alert. A report is a Task with a schedule. */
 import { Gauge, type Registry } from 'prom-client';
-import { timingOf, type AppliedTask } from '../applied-task.ts';
+import { isShownStalled, timingOf, type AppliedTask } from '../applied-task.ts';
 import type { SignerContext } from '../context.ts';
 import type { QuestionRecord } from '../records.ts';
 
@@ -36,9 +36,7 @@ export const reportMetrics = (
     };
     const gauge: Gauge<'task'> = new Gauge({ name, help, labelNames: ['task'], registers: [registry], collect });
   };
-  add('scs_signer_report_stalled', 'Whether a report needs a person.', (task) =>
-    Number(conditionOf(task, 'Stalled')?.status === 'True'),
-  );
+  add('scs_signer_report_stalled', 'Whether a report needs a person.', (task) => Number(isShownStalled(task)));
   add('scs_signer_report_late_seconds', "How long a report's answer has been due.", (task, all) =>
     Math.max(0, (clock.now() - owedSinceMs(task, all)) / 1000),
   );

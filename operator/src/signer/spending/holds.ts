@@ -1,8 +1,6 @@
 /** The budget that begun runs still need. It counts as spent, so that no run pays for a first step and then waits. */
-import { Delay, type AppliedTask } from '../applied-task.ts';
-import { isRecordOf } from '../gather.ts';
-import type { Budget, QuestionRecord } from '../records.ts';
-import { isShownStalled } from '../status.ts';
+import { Delay, isShownStalled, type AppliedTask } from '../applied-task.ts';
+import { isRecordOf, type Budget, type QuestionRecord } from '../records.ts';
 import { microRhoOf, paidSteps } from './ledger.ts';
 import { shareOfBudget, shareText } from './limits.ts';
 
