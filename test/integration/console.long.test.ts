@@ -80,7 +80,7 @@ test('K1, B4, S2: price, noise and budget follow the form, and the manifest is o
   await expectUsable('ask');
   await page.getByLabel('From', { exact: true }).fill('2017-03-01');
   await page.getByLabel('Until before').fill('2017-03-03');
-  await expectText(card('What to expect'), /Sql too fine.*7 days/s);
+  await expectText(card('What to expect'), /This cannot be asked.*7 days/s);
   expect(await button('Submit').count()).toBe(0);
 });
 

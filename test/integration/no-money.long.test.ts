@@ -79,7 +79,7 @@ test("an analyst's console", async () => {
   await write('SELECT age_group, count(DISTINCT subject) FROM retail.purchase GROUP BY 1');
   await page.locator('label', { hasText: 'Purpose' }).locator('select').selectOption('marketing', { force: true });
   await expectPlainScreen(page, 'Privacy budget, at most');
-  await activate(button(/^Ask$/).and(page.locator('[aria-disabled=false]')));
+  await activate(button(/^Ask, for marketing$/).and(page.locator('[aria-disabled=false]')));
   const proof = page.getByRole('link', { name: 'Proof', exact: true });
   await proof.waitFor();
   await expectPlainScreen(page, 'Answered.');

@@ -6,7 +6,7 @@
  */
 import { mention, msg, noteOf, type Note, type NoteCode } from '@scs/protocol/core';
 import { formatNumber, messageIn, type Tool } from '@scs/client/sql';
-import type { FileRecords } from '@scs/trial';
+import { withSharedName, type FileRecords } from '@scs/trial';
 
 /** Notes with these codes say which rows or people count, so they concern every statement. */
 const ABOUT_ROWS = new Set<NoteCode>(['other-people', 'rows-left-out', 'heavy-person', 'computed-unread']);
@@ -57,7 +57,8 @@ const peopleText = (records: FileRecords, isGuess: boolean, tool: Tool = 'comman
 /** Says in one line what was read. Without a statement, it also names the tables to ask. */
 export const briefSummary = (records: FileRecords, hasStatement: boolean): string => {
   const { files, notes } = records;
-  const tables = [...new Set(files.map(({ table }) => table))];
+  const { renamed } = withSharedName(records);
+  const tables = [...new Set(files.map(({ table }) => renamed(table)))];
   const inTables = hasStatement ? '' : ` in ${tables.join(', ')}`;
   const isGuess = notes.some(({ code }) => code === 'person-guessed' || code === 'people-guessed');
   return `Read ${rowCountText(files)}${inTables}, and ${peopleText(records, isGuess)}.`;

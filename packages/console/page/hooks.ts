@@ -15,9 +15,13 @@ export const useHash = (): string => {
   return hash;
 };
 
+export const keptDraft = <T>(key: string): T | undefined =>
+  (JSON.parse(sessionStorage.getItem(key) ?? 'null') as T | null) ?? undefined;
+export const keepDraft = (key: string, draft: unknown): void => sessionStorage.setItem(key, JSON.stringify(draft));
+
 /** A draft lasts as long as the browser's tab. */
 export const useDraft = <T>(key: string, first: () => T) => {
-  const [draft, setDraft] = useState(() => (JSON.parse(sessionStorage.getItem(key) ?? 'null') as T | null) ?? first());
-  useLayoutEffect(() => sessionStorage.setItem(key, JSON.stringify(draft)), [draft]);
+  const [draft, setDraft] = useState(() => keptDraft<T>(key) ?? first());
+  useLayoutEffect(() => keepDraft(key, draft), [draft]);
   return [draft, setDraft] as const;
 };

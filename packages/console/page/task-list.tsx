@@ -2,25 +2,24 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { Heading, toneOfState, StateBadge, Switch, usePagedItems, Waiting } from './parts.tsx';
-import { questionsOf, type Question } from './questions.ts';
+import { GENERATED_NAME, questionsOf, type Question } from './questions.ts';
 import type { TaskListState } from './server.ts';
 import { ProblemNotice } from './trouble.tsx';
 import { formatCount, linkTo, formatMinute, number, humanize, sym } from './format.ts';
 
 const FILTERS = { All: undefined, Running: 'waiting', Completed: 'good', Failed: 'bad' } as const;
 
-/** A name such as `sql-1a2b3c4d` or `count-1a2b3c` tells the reader nothing. */
-const GENERATED_NAME = /^sql-[0-9a-f]{8}\b|-[0-9a-f]{6}$/;
-
-const subtitleOf = ({ usage, namespace, name }: Question['lead']): string =>
-  GENERATED_NAME.test(name) ? `${usage} · ${namespace}` : `${usage} · ${namespace} · ${name}`;
+const subtitleOf = ({ usage, namespace, name }: Question['lead'], title: string): string =>
+  GENERATED_NAME.test(name) || title.startsWith(`${name}:`)
+    ? `${usage} · ${namespace}`
+    : `${usage} · ${namespace} · ${name}`;
 
 /** A question may take several Tasks. Its `lead` is the one that answers, or else the newest. */
-const Row = ({ lead, charged }: Question): ComponentChildren => (
+const Row = ({ lead, title, charged }: Question): ComponentChildren => (
   <a class="task" href={linkTo(lead)}>
     <div>
-      <b>{lead.title}</b>
-      <p class="quiet">{subtitleOf(lead)}</p>
+      <b>{title}</b>
+      <p class="quiet">{subtitleOf(lead, title)}</p>
     </div>
     <div>
       {lead.prepares && lead.state === 'completed' ? (

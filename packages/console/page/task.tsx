@@ -125,12 +125,34 @@ const FoldedSections = ({ task, question, named }: TaskProps & { readonly named:
   );
 };
 
+const DAY_SECONDS = 86_400;
+const durationText = (seconds: number): string =>
+  seconds >= DAY_SECONDS ? formatCount(seconds / DAY_SECONDS, 'day') : formatCount(seconds / 60, 'minute');
+
+interface AudienceProps {
+  readonly name: string;
+  readonly keptSeconds: number;
+  readonly vaults: readonly string[];
+}
+const Audience = ({ name, keptSeconds, vaults }: AudienceProps): ComponentChildren => (
+  <Card title="The audience">
+    <p>
+      Each Vault that answered keeps its list of these people for {durationText(keptSeconds)}. You learn only their
+      number.
+    </p>
+    <p>
+      To reach them, give your message and the name <code>{name}</code> to the owners of {vaults.join(', ')}. They show
+      an offer under "Offers" in their console, or send it with <code>kubectl symphony vault activate</code>.
+    </p>
+  </Card>
+);
+
 interface TaskBodyProps extends TaskProps {
   readonly named: TaskName;
   readonly hasKeys: boolean;
 }
 const TaskBody = ({ task, question, named, hasKeys }: TaskBodyProps): ComponentChildren => {
-  const { incomplete, result, vaults } = task;
+  const { incomplete, result, vaults, keptSeconds } = task;
   const deliveringVaults = vaults.filter(({ mood }) => mood === 'good').map(({ name }) => name);
   return (
     <div class="stack">
@@ -143,6 +165,7 @@ const TaskBody = ({ task, question, named, hasKeys }: TaskBodyProps): ComponentC
           <History {...task} />
         </Card>
       )}
+      {result && keptSeconds && <Audience name={named.name} keptSeconds={keptSeconds} vaults={deliveringVaults} />}
       <div class="stack screen-only">
         <Challenges named={named} isOpen={result?.provisional === true && hasKeys} vaults={deliveringVaults} />
         <FoldedSections task={task} question={question} named={named} />
@@ -165,11 +188,12 @@ export const TaskPage = ({ named, session, tasks }: Around & { readonly named: T
   const headingRow = task.value?.row ?? listedRow;
   // The heading links to the lead only if it is another Task than this one.
   const lead = question?.lead === listedRow ? undefined : question?.lead;
+  const title = question && !lead ? question.title : headingRow?.title;
   const hasKeys = 'value' in session.actor;
   return (
     <>
       <Heading
-        title={headingRow?.title ?? named.name}
+        title={title ?? named.name}
         beside={
           <div class="row">
             <span role="status">{headingRow && <StateBadge state={headingRow.state} />}</span>

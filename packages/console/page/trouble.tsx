@@ -10,6 +10,12 @@ export const NOT_LOADED = 'This part of the page did not arrive. Reload the page
 const KNOWN_PROBLEMS: Readonly<Record<string, readonly [title: string, stillWorks?: string]>> = {
   ClusterUnreachable: ['The cluster does not answer', `The console keeps trying. ${WITHOUT_CLUSTER}`],
   KubeconfigMissing: ['No cluster is named', WITHOUT_CLUSTER],
+  QuorumUnreachable: ['Too few Vaults can answer'],
+  ChoiceFitsNoVault: ['These Vaults cannot be asked'],
+  BudgetExhausted: ['Too little budget is left'],
+  SpecInvalid: ['This cannot be asked'],
+  GranularityExceeded: ['This cannot be asked'],
+  FeeAboveMaximum: ['The price is above your limit'],
   NotInstalled: ['SCS is not in this cluster'],
   CertificateExpired: ['A certificate has expired', `The console takes up a renewed one by itself. ${WITHOUT_CLUSTER}`],
   SignedOut: ['The cluster does not know you', WITHOUT_CLUSTER],
@@ -29,7 +35,9 @@ const titleOf = (code: string): string => code.replace(/\B[A-Z]/g, (letter) => `
 
 export const ProblemNotice = ({ problem }: { readonly problem: ApiProblem | undefined }): ComponentChildren => {
   if (!problem) return null;
-  const [title, stillWorks] = KNOWN_PROBLEMS[problem.code] ?? [titleOf(problem.code)];
+  const [title, stillWorks] = KNOWN_PROBLEMS[problem.code] ?? [
+    problem.code.startsWith('Sql') ? 'This cannot be asked' : titleOf(problem.code),
+  ];
   return (
     <div class="trouble" role="alert">
       <strong>{title}</strong>

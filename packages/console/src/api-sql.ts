@@ -13,10 +13,15 @@ export interface ColumnView {
   readonly groupable: boolean;
   readonly values?: readonly string[] | undefined;
 }
+/** Both days belong to it. */
+export interface Period {
+  readonly first: string;
+  readonly last: string;
+}
 export interface TableView extends Pick<ColumnView, 'name' | 'sqlName' | 'description'> {
   readonly columns: readonly ColumnView[];
   /** The Vaults that serve the table. Absent if no cluster shows them. */
-  readonly vaults?: readonly { readonly vault: string; readonly period?: string | undefined }[] | undefined;
+  readonly vaults?: readonly { readonly vault: string; readonly period?: Period | undefined }[] | undefined;
   /** Your own rule in each Vault that has one for you. */
   readonly rules?: readonly { readonly vault: string; readonly lines: readonly string[] }[] | undefined;
 }
@@ -41,6 +46,8 @@ export interface SqlQuestion {
   /** Fits this model to the statement's rows. */
   readonly fit?: FitChoice | undefined;
 }
+/** All that a question has beside its text, and that a saved file keeps. */
+export type QuestionSettings = Omit<SqlQuestion, 'sql' | 'namespace' | 'fresh'>;
 export interface SqlRefusal {
   readonly code: string;
   readonly message: string;
@@ -135,8 +142,10 @@ export interface AnswerView {
   readonly tables: readonly AnswerTable[];
   /** A fit has this in place of tables. */
   readonly fit?: FitView;
-  /** Says what the intervals mean, and whether the answer is stored or provisional. */
+  /** Says what the intervals mean, and whether the answer is stored. */
   readonly origin: readonly string[];
+  /** Says that the answer could still be challenged when it was opened. */
+  readonly provisional?: string | undefined;
   /** Says which Tasks the answer comes from, and what they cost. */
   readonly costs: readonly string[];
   /** The names of the Tasks that hold its numbers. */
@@ -151,7 +160,7 @@ export interface Asking {
     | { readonly value: AnswerView }
     | { readonly problem: { readonly code: string; readonly message: string } };
 }
-export interface SavedQuestion {
+export interface SavedQuestion extends Partial<QuestionSettings> {
   readonly name: string;
   readonly sql: string;
 }
@@ -178,6 +187,8 @@ export interface Dashboard {
   /** The columns that the period could apply to, and those that it does. */
   readonly dates: readonly string[];
   readonly filtered: readonly string[];
+  /** The tables that the questions read. */
+  readonly tables: readonly string[];
 }
 
 export interface JoinStarterView {
@@ -196,8 +207,9 @@ export interface SqlApi {
   /** The page chooses `id`, and the console asks once for each. */
   ask(question: SqlQuestion & { readonly id: string; readonly maxFee: string }): Asking;
   asking(which: { readonly id: string }): Asking | null;
-  dashboard(choice: DashboardChoice): Dashboard;
+  dashboard(choice: DashboardChoice & Pick<SqlQuestion, 'namespace' | 'usage' | 'vaults'>): Dashboard;
   saved(): SavedQuestions;
+  /** Fails with `AlreadyExists` if another question has the name, unless `replace` is set. */
   save(question: SavedQuestion & { readonly replace: boolean }): SavedQuestions;
   forget(question: Pick<SavedQuestion, 'name'>): SavedQuestions;
 }

@@ -3,7 +3,7 @@
  * Amounts are decimal strings in SYM.
  */
 import type { FitChoice } from './api-fit.ts';
-import type { AnswerTable, AnswerView, SqlApi, Unit } from './api-sql.ts';
+import type { AnswerTable, AnswerView, Period, SqlApi, Unit } from './api-sql.ts';
 
 export interface ApiProblem {
   readonly code: string;
@@ -29,6 +29,8 @@ export interface DomainChoice {
   readonly name: string;
   readonly description: string;
   readonly attributes: readonly AttributeChoice[];
+  /** The days that its Vaults say they cover. Absent if it has several dates, because a period names no column. */
+  readonly covered?: Period | undefined;
 }
 export interface Choices {
   readonly domains: readonly DomainChoice[];
@@ -103,6 +105,8 @@ export interface TaskRow extends TaskName {
   /** A short note on the Vaults that the result lacks. */
   readonly incomplete?: string | undefined;
   readonly charged?: string | undefined;
+  /** Whether its result can still be challenged. Absent without a result. */
+  readonly provisional?: boolean | undefined;
   /** For a round, the uid of its training. */
   readonly parent?: string | undefined;
   /** For a task that finds bounds or keys, the name of the task that answers with them. */
@@ -136,6 +140,8 @@ export interface TaskView {
   readonly fee: TableRows;
   readonly result?: { readonly digest: string; readonly provisional: boolean } | undefined;
   readonly spec: { readonly usage: string; readonly sql?: string | undefined; readonly fit?: FitChoice | undefined };
+  /** Set if the Task selects an audience: how long the Vaults keep it. */
+  readonly keptSeconds?: number | undefined;
   /** The plan of another submitter's SQL Task. The page shows it in place of the text. */
   readonly plan?: string | undefined;
   /** The task's selection of Vaults, such as `region=north`. It is empty if all were asked. */
@@ -242,7 +248,7 @@ export interface ConsoleApi extends SqlApi {
   tasks(after: { readonly since: number }): TaskChanges;
   task(named: TaskName): TaskView;
   result(named: TaskName): ResultView;
-  /** As `result -o csv` prints it. The page has the same text in `AnswerTable.csv`. */
+  /** As `result -o csv` prints it. */
   csv(named: TaskName): string;
   /** The file, in base64. */
   model(named: TaskName & { readonly format: ModelFormat }): string;

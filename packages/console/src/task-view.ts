@@ -100,6 +100,7 @@ export const rowOf = (task: Task, ownAddress: string | undefined): TaskRow => {
     note: status?.state === 'completed' ? undefined : (taskSummary(task).waitingFor ?? status?.reason),
     incomplete: coverageNote(coverageOfStatus(status)),
     charged: status?.fee?.charged,
+    provisional: status?.result?.provisional,
     parent: spec.round && objectUidOf(spec.round.of),
     prepares: preparedBy(task),
   };
@@ -150,6 +151,7 @@ export const viewOf = (task: Task, ownAddress: string | undefined): TaskView => 
     fee: Object.entries(status.fee ?? { maximum: spec.maxFee }).map(([name, amount]) => [name, `${amount} SYM`]),
     result: status.result?.invalid ? undefined : status.result,
     spec: terms,
+    keptSeconds: (spec.audience ?? spec.query?.audience ?? spec.compute?.output?.audience)?.expiresSeconds,
     plan: plan && [plan.summary, ...plan.lines].join('\n'),
     chosen: vaultChoiceText(spec.coordination.vaults),
     yaml: printYaml({

@@ -1,5 +1,8 @@
 /** Names questions for people. The page compiles this file too, so it imports no code. */
 
+/** Stands for the key that a total of ROLLUP, CUBE or GROUPING SETS leaves out. */
+export const TOTAL = '(total)';
+
 export const humanize = (name: string): string => name.replaceAll('_', ' ');
 export const capitalizeFirst = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 

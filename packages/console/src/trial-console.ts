@@ -33,18 +33,16 @@ const sessionOf = async (trial: Trial): Promise<SqlSources['session']> => {
   };
 };
 
-/** Runs until the user interrupts. */
-export const runTrialConsole = async (
+export const trialSources = async (
   settings: ConsoleSettings,
   trial: Trial,
   records: TrialRecords,
-): Promise<void> => {
-  const { signal, now } = settings;
+): Promise<SqlSources> => {
   const { policy } = await trial.rules();
-  const sources: SqlSources = {
+  return {
     settings,
     session: await sessionOf(trial),
-    fitter: areFiles(records) ? trialFitter(records, policy, now) : { quoteFit: noFit, fit: noFit },
+    fitter: areFiles(records) ? trialFitter(records, policy, settings.now) : { quoteFit: noFit, fit: noFit },
     toReply: async (work) => {
       try {
         return { value: await work() };
@@ -54,6 +52,16 @@ export const runTrialConsole = async (
       }
     },
   };
+};
+
+/** Runs until the user interrupts. */
+export const runTrialConsole = async (
+  settings: ConsoleSettings,
+  trial: Trial,
+  records: TrialRecords,
+): Promise<void> => {
+  const { signal } = settings;
+  const sources = await trialSources(settings, trial, records);
   const actor = { value: { name: 'Trial', kind: 'submitter' } };
   const fixedRoutes: RoutesOf<Pick<ConsoleApi, 'session' | 'rights' | 'tasks'>> = {
     session: async () => ({ context: 'this machine', namespace: 'trial', actor, usages, trial: trial.warning.text }),

@@ -45,7 +45,7 @@ import type { LocalTask, LocalVault } from './resolve.ts';
 import { namedAsIn } from './table-names.ts';
 import { Trial, TRIAL_WARNING, type TrialOptions } from './trial.ts';
 import { fitUnitNotes } from './fit-units.ts';
-import { assertNoFileNameForSeveral, unaskedWarnings, withoutUnasked, withUnknownNames } from './unasked.ts';
+import { fileNameForSeveral, unaskedWarnings, withoutUnasked, withUnknownNames } from './unasked.ts';
 
 /** A fit is either a training in rounds, or a lookalike model from one join across Vaults. */
 type TrialFitQuote =
@@ -93,7 +93,8 @@ const quoteTrialFit = async (
   const [table, ...further] = rows.tables;
   const offers = offersOf(vaults, catalogue, policy);
   const context = await quoteContextOf(table!, policy, fitTerms(rows, options), offers, further);
-  assertNoFileNameForSeveral(records, vaults, rows.tables, context);
+  const unclear = fileNameForSeveral(records, vaults, rows.tables, context);
+  if (unclear) throw unclear;
   const planned = fitOfRows(rows, withNewestMethod(options), vaultNamesOf(context));
   const asked = vaults.filter(({ vault }) => context.vaults.some((one) => one.vault === vault));
   const people = asked.reduce((sum, vault) => sum + vault.people, 0);

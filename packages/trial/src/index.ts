@@ -15,6 +15,7 @@ export type { TrialRecords } from './records.ts';
 export type { LocalTerms, LocalVault } from './resolve.ts';
 export { inferFromFiles, inferFromFolders } from './local-data/from-files.ts';
 export type { InferredTable } from './infer/index.ts';
+export { withSharedName } from './table-names.ts';
 export { isAboutOutsideValues, Trial, type TrialOptions } from './trial.ts';
 export { privateFolder } from './files/private-folder.ts';
 export { Rehearsal } from './rehearsal.ts';

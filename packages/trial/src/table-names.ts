@@ -137,13 +137,14 @@ const renamingFor = (
   const { catalogue, unnamed, reserved = [] } = records;
   const read = tablesReadBy(text, postgres).difference(new Set(lookups?.keys()));
   const merged = mergedTableOf(records);
-  if (merged && read.has(SHARED_NAME) && !read.has(merged.name)) return { from: merged.name, to: SHARED_NAME };
-  const unknown = [...read.difference(new Set(catalogue.domains.map(({ name }) => name)))];
+  const shared = merged && !read.has(merged.name) ? { from: merged.name, to: SHARED_NAME } : undefined;
+  if (shared && read.has(SHARED_NAME)) return shared;
+  const [to, ...otherUnknown] = read.difference(new Set(catalogue.domains.map(({ name }) => name)));
+  if (to === undefined) return undefined;
   const unread = unnamed.filter((name) => !read.has(name));
-  if (unknown.length !== 1 || unread.length !== 1) return undefined;
-  const to = unknown[0]!;
-  const isFree = !reserved.map(singular).includes(singular(to));
-  return isFree && VALID_TABLE_NAME.test(to) ? { from: unread[0]!, to } : undefined;
+  const isFree = !reserved.map(singular).includes(singular(to)) && VALID_TABLE_NAME.test(to);
+  // The refusal of an unknown name lists the tables, and must not offer one file's name for all.
+  return otherUnknown.length === 0 && unread.length === 1 && isFree ? { from: unread[0]!, to } : shared;
 };
 
 /** Makes the statement and the catalogue agree on the tables' names. */

@@ -35,6 +35,7 @@ import {
 } from '@scs/client/sql';
 import { adviceOn } from './advice.ts';
 import { Comparison } from './comparison.ts';
+import { withCoveredDays } from './covered-days.ts';
 import { Scratch } from './files/scratch.ts';
 import { LocalGroup, type RunnerOptions } from './local-group.ts';
 import { missNotes } from './misses.ts';
@@ -43,7 +44,7 @@ import { plainTruth, type Truth } from './plain/index.ts';
 import { chargeOf, productionPolicy } from './policy.ts';
 import type { Snapshots, StoredTable, TrialRecords, TrialSnapshot, TrialVault } from './records.ts';
 import { namedAsIn, withSharedName } from './table-names.ts';
-import { assertNoFileNameForSeveral, unaskedWarnings, withoutUnasked, withUnknownNames } from './unasked.ts';
+import { fileNameForSeveral, unaskedWarnings, withoutUnasked, withUnknownNames } from './unasked.ts';
 import { unitNotes } from './units/notes.ts';
 
 export interface TrialOptions extends QuoteOptions, Pick<RunnerOptions, 'seed' | 'noise'> {
@@ -236,11 +237,12 @@ export class Trial {
     return this.#shownTables(this.#records.catalogue, this.#records.vaults());
   }
 
-  /** Like `rules` and `tables`, but a table of several files does not have the name of one. */
+  /** Like `rules` and `tables`, but a table of several files does not have the name of one, and has its days. */
   async overview(): Promise<{ readonly catalogue: Catalogue; readonly tables: ShownTable[] }> {
     const { catalogue, renamed } = withSharedName(this.#records);
     const vaults = this.#records.vaults().map((vault) => ({ ...vault, tables: vault.tables.map(renamed) }));
-    return { catalogue, tables: await this.#shownTables(catalogue, vaults) };
+    const stored = this.#records.stored?.map((one) => ({ ...one, table: renamed(one.table) })) ?? [];
+    return { catalogue, tables: await withCoveredDays(await this.#shownTables(catalogue, vaults), stored) };
   }
 
   #shownTables(catalogue: Catalogue, vaults: readonly TrialVault[]): Promise<ShownTable[]> {
@@ -269,7 +271,7 @@ export class Trial {
       planReport(source, catalogue, postgres, todayOf(options.today, this.#now())),
     );
     if (!planned.table) {
-      const names = tablesOf(this.#records.catalogue).map(({ name }) => name);
+      const names = tablesOf(withSharedName(this.#records).catalogue).map(({ name }) => name);
       throw new ScsError('SqlUnknownName', `The statement reads no table. The tables are ${names.join(', ')}.`);
     }
     const vaults = this.#records.vaults(planned).map((vault) => ({ ...vault, tables: vault.tables.map(renamed) }));
@@ -287,7 +289,10 @@ export class Trial {
     const context = await reportQuoteContext(report, this.#policy, termsOf(options, undefined, report), offers);
     const quote = await quoteOf(report, options, withCellLosses(withoutUnasked(context)), this.#now());
     const warnings = this.#withoutGuesses(quote.warnings);
-    return { ...quote, warnings, obstacle: quote.obstacle ?? tooFewPeople(vaults, quote) };
+    const unclear = asksEachSite(report)
+      ? undefined
+      : fileNameForSeveral(this.#records, vaults, report.tables, quote.quoteContext);
+    return { ...quote, warnings, obstacle: quote.obstacle ?? tooFewPeople(vaults, quote) ?? unclear };
   }
 
   /** The price and the errors that a group would quote. Throws ScsError. */
@@ -330,8 +335,6 @@ export class Trial {
     const planned = await this.#planned(source, options);
     const quote = await this.#quoted(planned, options);
     if (quote.obstacle) throw quote.obstacle;
-    if (!asksEachSite(planned.report))
-      assertNoFileNameForSeveral(this.#records, planned.vaults, planned.report.tables, quote.quoteContext);
     options.onQuote?.(quote);
     return this.#records.withSnapshots(planned.report, async (snapshots, all) => {
       const { usage, minimum } = quote.quoteContext.terms;

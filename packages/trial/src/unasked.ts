@@ -15,25 +15,26 @@ const neededTables = (tables: readonly Table[]): Set<string> => {
 
 /**
  * Files of one shape become one table, which answers to any name. One file's name would then promise less than the
- * answer has, unless all the files have that name. Throws ScsError.
+ * answer has, unless all the files have that name.
  */
-export const assertNoFileNameForSeveral = (
+export const fileNameForSeveral = (
   { isInferred, sites: given }: TrialRecords,
   vaults: readonly TrialVault[],
   tables: readonly Table[],
   { vaults: asked }: QuoteContext,
-): void => {
+): ScsError | undefined => {
   for (const { name } of tables) {
     const sites = vaults
       .filter(({ vault, tables: own }) => own.includes(name) && asked.some((one) => one.vault === vault))
       .map(({ vault }) => vault);
     const namesake = namesakeOf(name, sites);
     if (!isInferred || namesake === undefined || sites.every((vault) => given?.get(vault)?.includes(name))) continue;
-    throw new ScsError(
+    return new ScsError(
       'TableUnclear',
       `${name} is the name of one file, but its table has the rows of ${sites.join(', ')}. For that file alone, write FROM ${name}(vaults => '${namesake}'). For all of them, write FROM ${SHARED_NAME}. GROUP BY vault gives a row for each.`,
     );
   }
+  return undefined;
 };
 
 /**

@@ -59,6 +59,7 @@ FROM retail.purchase GROUP BY subject`);
     const model = await system.command(['result', name, '-o', 'model']);
     expect((await downloaded(button('File for scoring'))).toString()).toBe(`${model}\n`);
     await expectUsable('fit-task');
+    page.once('dialog', (dialog) => void dialog.accept());
     await activate(button('Edit and ask again'));
     await button('Show the stored answer').waitFor();
     expect(await field('Column to predict').inputValue()).toBe('cents');

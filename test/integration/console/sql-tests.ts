@@ -40,7 +40,9 @@ WHERE purchase_day BETWEEN '2017-01-01' AND '2017-12-31' AND product_group = 'co
     const [name, bounds] = (await namesLike('sql-')).toSorted();
     expect(bounds).toBe(`${name}-bounds`);
     const [csv] = (await system.command(['result', name!, '-o', 'csv'])).split('\n\n');
-    expect((await downloaded(button('CSV', card('Buyers')))).toString()).toBe(`${csv}\n`);
+    const lines = (await downloaded(button('CSV', card('Buyers')))).toString().split('\n');
+    // The page's file also has the suppressed rows.
+    expect(lines.filter((line) => !line.includes(',,,,people,true,')).join('\n')).toBe(`${csv}\n`);
     // In each of three Vaults, 80 young households buy coffee.
     const [count = 0, low = 0, high = 0] = /^under_45,(\d+),(\d+),(\d+)/m.exec(csv!)!.slice(1).map(Number);
     expect(Math.abs(count - 240)).toBeLessThan(2 * (high - low));
@@ -65,11 +67,15 @@ WHERE purchase_day BETWEEN '2017-01-01' AND '2017-12-31' AND product_group = 'co
     await expectText(page.locator('h1'), 'Buyers · Sales');
     await expectText(card('Fee'), /^Fee (Not charged|[\d.]+ SYM, for 2 Tasks)$/);
     await expectUsable('question');
+    page.once('dialog', (dialog) => void dialog.accept());
     await activate(button('Edit and ask again'));
     await activate(button('Show the stored answer'));
     await expectText(page, 'uses a stored result');
     await activate(page.locator('summary', { hasText: 'Tasks and fees' }));
-    await expectText(page, new RegExp(`Stored result of task/${name}.*It cost nothing`));
+    await expectText(
+      page,
+      new RegExp(`Stored result of task/${name}.*It cost [\\d.]+ SYM then, and nothing this time`),
+    );
     expect(await namesLike('sql-')).toHaveLength(2);
     await go('tasks');
     await page.getByLabel('Filter questions').fill('buyers');
@@ -100,6 +106,8 @@ WHERE purchase_day BETWEEN '2017-01-01' AND '2017-12-31' AND product_group = 'co
     expect(others.filter((other) => other !== `${name}-bounds`)).toEqual([]);
     await expect.poll(percentLeft).toBeLessThan(before);
 
+    await system.settled(name);
+    await expect.poll(() => page.locator('.outcome').innerText()).not.toContain('Provisional');
     await writeFile(system.at('saved.html'), await downloaded(button('Save as HTML')));
     await using file = await visit(pathToFileURL(system.at('saved.html')).href);
     await expectText(file, /^Dashboard, 2017-01-01 to 2017-03-31.*<img src=x>.*suppressed.*checks hold/s);
@@ -107,6 +115,7 @@ WHERE purchase_day BETWEEN '2017-01-01' AND '2017-12-31' AND product_group = 'co
       await file.locator('script, img, link').count(),
       await card('Buyers', file).locator('svg:not(.mark)').count(),
     ]).toEqual([0, 1]);
+    expect(await file.locator('main').innerText()).not.toContain('Provisional');
     await expectUsable('saved', file);
     const sealed = await file.locator('a[download]').getAttribute('href');
     await writeFile(system.at('sealed.json'), await (await fetch(sealed!)).text());

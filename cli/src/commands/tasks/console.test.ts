@@ -225,6 +225,7 @@ test('a question is saved as a file, is replaced only on request, and stays in i
   const file = (name: string): string => at(`symphony/questions/${name}.sql`);
   expect((await ask('saved')).value.questions).toEqual([]);
   await save('Käse: by age', 'SELECT 1');
+  expect(await save('Käse: by age', 'SELECT 1')).toHaveProperty('value');
   expect(await save('Käse: by age', 'SELECT 2')).toMatchObject({ problem: { code: 'AlreadyExists' } });
   await save('Käse: by age', 'SELECT 3', true);
   expect(readFileSync(file('Käse: by age'), 'utf8')).toBe('SELECT 3\n');
@@ -262,6 +263,28 @@ test.each([
     problem: { code: 'Usage' },
   });
   expect(await ask('asking', { id: 'a' })).toEqual({ value: null });
+});
+
+test.each<[object, object, string]>([
+  [{ namespace: 'My team' }, {}, '"Namespace" takes'],
+  [{ name: 'Coffee!' }, {}, '"Name" takes'],
+  [{ maxFee: 'ten' }, {}, 'highest fee'],
+  [{}, { privacy: { epsilon: '0.5', minimumResultCardinality: 0 } }, '"Smallest group"'],
+  [{}, { coordination: { quorum: 1.5 } }, '"Fewest Vaults"'],
+  [{}, { query: { domain: 'retail.purchase', audience: { expiresSeconds: 91 * 86_400 } } }, '1 to 90 days'],
+  [{}, { query: { domain: 'retail.purchase', where: [{ attribute: 'day', from: '20170-01-01' }] } }, 'two days'],
+])("the form's fault %j %j is worded by its field", async (fields, spec, words) => {
+  const { problem } = await ask('preview', { ...question(), ...fields, spec: { ...question().spec, ...spec } });
+  expect(problem).toEqual({ code: 'Usage', message: expect.stringContaining(words) });
+});
+
+test("the masters' refusals name the form's fields", async () => {
+  const audience = aTask().asking({ audience: { expiresSeconds: 3600 } });
+  const refusalOf = async (asked: object) => (await ask('preview', asked)).value.outlook.problem.message;
+  expect(await refusalOf({ ...question(audience), maxFee: '0.1' })).toMatch(
+    /above "Highest fee" 0.1 SYM. Raise "Highest/,
+  );
+  expect(await refusalOf(question(audience.usage('analytics')))).toBe('An audience is for marketing, not analytics.');
 });
 
 test('the editor quotes an error in percent and the questions to come', async () => {

@@ -36,7 +36,7 @@ export { checkCost, checkVaults, generalNotes, quoteOf, type ReportQuote } from 
 export type { ReportAnswer } from '../sql/asking/report-answer.ts';
 export type { ReleasedTask, TaskRequest, TaskRunner } from '../sql/asking/runner.ts';
 export { withPlanForText } from '../sql/foreign-answer.ts';
-export { answerCsv, textField } from '../sql/output/csv.ts';
+export { answerCsv, tableCsv, textField } from '../sql/output/csv.ts';
 export { explainLines, explanationOf, manifestLines } from '../sql/output/explain.ts';
 export { briefNotes, briefNotesOf, briefText } from '../sql/output/brief-notes.ts';
 export { answerIn, messageIn, notesIn, rethrowIn, textsIn, type Tool } from '../sql/output/tools.ts';
@@ -56,7 +56,7 @@ export {
   tablesLines,
   type ShownTable,
 } from '../sql/output/tables.ts';
-export { figuresOf, isMarked, mayBeBiased, plainText, typeName } from '../sql/output/values.ts';
+export { figuresOf, isMarked, mayBeBiased, plainText, typeName, type ShownRow } from '../sql/output/values.ts';
 export { cohortStarter } from '../sql/cohort-starter.ts';
 export { JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, starterAndDoubts, type JoinStarter } from '../sql/starters.ts';
 export { answerOfTask, foundBoundsOnly, presentationOfTask, withPrinted } from '../sql/task-answer.ts';

@@ -26,6 +26,7 @@ export interface Names {
   readonly heldOut: string | undefined;
   /** The Vaults that have the purchases. */
   readonly retailers: readonly string[];
+  readonly hasOneRetailer: boolean;
   /** The condition that a purchase falls into the window after this time of a contact. */
   readonly follows: (purchase: string, contact: string) => string;
   /** The word for the amount in the names of results. */
@@ -53,7 +54,7 @@ export const windowOf =
   };
 
 /** Returns a name that the statement can't do without. Throws ScsError if the tables lack it. */
-export type Need = (name: Exclude<keyof Names, 'retailers' | 'follows' | 'spend'>) => string;
+export type Need = (name: Exclude<keyof Names, 'retailers' | 'hasOneRetailer' | 'follows' | 'spend'>) => string;
 
 const overlap = (need: Need, { id, purchases, profile, retailers }: Names): string[] => {
   const contacts = need('contacts');
@@ -77,13 +78,15 @@ WHERE ${id} IN (SELECT ${id} FROM ${contacts})`;
   return statements;
 };
 
-const reach = (_: Need, { id, purchases, day, visit }: Names): string[] => {
+const reach = (_: Need, { id, purchases, day, visit, hasOneRetailer }: Names): string[] => {
+  // An identifier matches people between Vaults, and is refused within one.
+  const person = hasOneRetailer ? 'subject' : id;
   const purchaseCount = visit ? `count(DISTINCT ${visit})` : 'count(*)';
   return [
     `-- Add WHERE to the subquery to count one product${day ? ' or one period' : ''}.
 -- People by their number of purchases in all Vaults, where 5 stands for 5 or more
 SELECT least(n, 5) AS purchases, count(*) AS people
-FROM (SELECT ${id}, ${purchaseCount} AS n FROM ${purchases} GROUP BY 1) person
+FROM (SELECT ${person}, ${purchaseCount} AS n FROM ${purchases} GROUP BY 1) person
 WHERE n > 0
 GROUP BY 1 ORDER BY 1;`,
   ];

@@ -193,6 +193,7 @@ const namesOf = ({ identifier, purchases, contacts }: Roles, candidates: Candida
     follows: windowOf(purchaseTimes[0], contactTimes[0]),
     spend: isAmountMoney(candidates) ? 'spend' : 'amount',
     retailers: retailersOf(purchases),
+    hasOneRetailer: purchases.vaults?.length === 1,
   };
 };
 

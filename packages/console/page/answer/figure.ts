@@ -3,7 +3,8 @@
  * draws one column of noised numbers, the measure. In sales by month and region, sales are the
  * measure, the month is the key along the axis, and each region is a group.
  */
-import type { AnswerColumn, AnswerTable, NoisedNumber } from '../../src/api-sql.ts';
+import type { AnswerColumn, AnswerRow, AnswerTable, NoisedNumber } from '../../src/api-sql.ts';
+import { TOTAL } from '../../src/titles.ts';
 import { dimensionsOf, type Dimension, type Dimensions } from './dimensions.ts';
 import { errorText, isMeasure, isNoised, NO_VALUE, numberWriter } from './values.ts';
 
@@ -58,8 +59,16 @@ const kindsWithoutGroups = (key: Dimension, measure: AnswerColumn): ChartKind[] 
   return kinds;
 };
 
+/** Keeps the finest rows. A total beside its parts would dwarf them, and would look like one more group. */
+const withoutTotals = (table: AnswerTable): AnswerTable => {
+  const totalsIn = ({ values }: AnswerRow): number => values.filter((value) => value === TOTAL).length;
+  const fewest = table.rows.reduce((least, row) => Math.min(least, totalsIn(row)), Infinity);
+  return { ...table, rows: table.rows.filter((row) => totalsIn(row) === fewest) };
+};
+
 /** The charts that fit a measure, the best first. A single row needs none. */
-export const kindsOf = (table: AnswerTable, measure: number): ChartKind[] => {
+export const kindsOf = (whole: AnswerTable, measure: number): ChartKind[] => {
+  const table = withoutTotals(whole);
   const column = table.columns[measure];
   if (table.rows.length < 2 || !column || !isMeasure(column)) return [];
   const { key, group } = dimensionsOf(table);
@@ -198,7 +207,8 @@ const maxKeysOf = (kind: ChartKind, { scale }: Dimension): number => {
 };
 
 /** Orders and trims a table's rows for a chart of the measure in column `index`. */
-export const figureOf = (table: AnswerTable, index: number, kind: ChartKind): Figure => {
+export const figureOf = (whole: AnswerTable, index: number, kind: ChartKind): Figure => {
+  const table = withoutTotals(whole);
   const dimensions = dimensionsOf(table);
   const measure = table.columns[index]!;
   const allPoints = pointsOf(table, index, dimensions);
@@ -216,6 +226,7 @@ export const figureOf = (table: AnswerTable, index: number, kind: ChartKind): Fi
     const which = kind === 'Line' ? 'those whose key is not NULL' : 'the largest';
     notes.push(`The chart shows ${points.length} of ${allPoints.length} rows, ${which}. The table has all.`);
   }
+  if (table.rows.length < whole.rows.length) notes.push('The totals are in the table.');
   return { kind, measure, key, group, points, notes };
 };
 

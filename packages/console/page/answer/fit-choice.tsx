@@ -1,6 +1,7 @@
 /** Chooses between a table and a model, and says which columns play which part in the model. */
 import type { FitChoice, FitKind } from '../../src/api-fit.ts';
 import type { SqlQuestion } from '../../src/api-sql.ts';
+import { withFit } from '../../src/sql-question.ts';
 import { useApi } from '../server.ts';
 
 const KINDS: readonly (readonly [FitKind, string])[] = [
@@ -69,12 +70,11 @@ interface FitFieldsProps {
   readonly question: SqlQuestion;
   readonly change: (to: Partial<SqlQuestion>) => void;
 }
-export const FitFields = ({ question: { sql, fit }, change }: FitFieldsProps) => {
+export const FitFields = ({ question, change }: FitFieldsProps) => {
+  const { sql, fit } = question;
   const chooseKind = (value: string) => {
     const kind = KINDS.find(([name]) => name === value)?.[0];
-    change({ fit: kind && { ...fit, kind } });
-    if (kind === 'predictor') change({ usage: 'training' });
-    else if (fit?.kind === 'predictor') change({ usage: 'analytics' });
+    change(withFit(question, kind && { ...fit, kind }));
   };
   return (
     <div class="fit-fields">

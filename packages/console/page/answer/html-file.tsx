@@ -2,7 +2,7 @@
 import { render } from 'preact';
 import { useState } from 'preact/hooks';
 import type { AnswerTable, AnswerView } from '../../src/api-sql.ts';
-import type { ApiProblem, ApiReply, ProofView } from '../../src/api.ts';
+import type { ApiProblem, ApiReply, ProofView, TaskRow } from '../../src/api.ts';
 import { download } from '../download.ts';
 import { formatMoment } from '../format.ts';
 import { Card, Folded, Paragraphs } from '../parts.tsx';
@@ -11,7 +11,7 @@ import { callApi } from '../server.ts';
 import { NOT_LOADED, ProblemNotice } from '../trouble.tsx';
 import { figureOf, kindsOf, type Figure } from './figure.ts';
 import { Numbers } from './numbers.tsx';
-import { titlesOf, Warnings } from './report.tsx';
+import { asOfNow, originLines, titlesOf, Warnings } from './report.tsx';
 import { Notes, tileClassOf } from './table-card.tsx';
 import { isMeasure } from './values.ts';
 
@@ -72,20 +72,20 @@ interface FileProps {
   readonly proofs: readonly TaskProof[];
   readonly draw: Draw;
 }
-const SavedAnswer = ({ answer: { warnings, verdict, tables, origin, costs }, title, proofs, draw }: FileProps) => (
+const SavedAnswer = ({ answer, title, proofs, draw }: FileProps) => (
   <>
     <div>
       <h1>{title}</h1>
       <p class="quiet">Saved on {formatMoment(new Date().toISOString())}.</p>
     </div>
-    <Warnings warnings={warnings} verdict={verdict} />
+    <Warnings warnings={answer.warnings} verdict={answer.verdict} />
     <div class="report-tiles">
-      {titlesOf(tables).map((tableTitle, i) => (
-        <Tile table={tables[i]!} title={tableTitle} draw={draw} />
+      {titlesOf(answer.tables).map((tableTitle, i) => (
+        <Tile table={answer.tables[i]!} title={tableTitle} draw={draw} />
       ))}
     </div>
     <div>
-      <Paragraphs class="quiet" of={[...origin, ...costs]} />
+      <Paragraphs class="quiet" of={[...originLines(answer), ...answer.costs]} />
     </div>
     {proofs.map((proof) => (
       <Proof {...proof} />
@@ -107,19 +107,24 @@ const htmlOf = (props: FileProps, css: string): string => {
 
 const fileOf = async (answer: AnswerView, title: string, namespace: string): Promise<ApiReply<string>> => {
   const proofs: TaskProof[] = [];
+  const rows: TaskRow[] = [];
   for (const task of answer.tasks) {
     const named = { namespace, name: task };
     const [proof, sealed] = await Promise.all([callApi('proof', named), callApi('sealed', named)]);
     if ('problem' in proof) return proof;
     if ('problem' in sealed) return sealed;
     proofs.push({ task, proof: proof.value, sealed: sealed.value });
+    // The Task is read after its proof, so that the file calls no settled result provisional.
+    const view = await callApi('task', named);
+    if ('problem' in view) return view;
+    rows.push(view.value.row);
   }
   const loaded = await Promise.all([import('./chart.ts'), fetch('/style.css').then((file) => file.text())]).catch(
     () => undefined,
   );
   if (!loaded) return { problem: { code: 'ConsoleAway', message: NOT_LOADED } };
   const [{ draw }, css] = loaded;
-  return { value: htmlOf({ answer, title, proofs, draw }, css) };
+  return { value: htmlOf({ answer: asOfNow(answer, rows), title, proofs, draw }, css) };
 };
 
 interface SaveProps {

@@ -1,5 +1,6 @@
 /** An answer: its warnings, a card for each table, and where the numbers come from. */
 import type { AnswerTable, AnswerView } from '../../src/api-sql.ts';
+import type { TaskRow } from '../../src/api.ts';
 import { titleOfColumns } from '../../src/titles.ts';
 import { download } from '../download.ts';
 import { FitCard } from './fit-card.tsx';
@@ -12,6 +13,16 @@ export const titlesOf = (tables: readonly AnswerTable[]): string[] =>
   tables
     .map(({ title, columns }) => title ?? titleOfColumns(columns))
     .map((title, i, all) => (all.indexOf(title) < i ? `${title} (${i + 1})` : title));
+
+/** An answer stops being provisional while it is on the screen. `rows` are its namespace's Tasks as they are now. */
+export const asOfNow = (answer: AnswerView, rows: readonly TaskRow[]): AnswerView => {
+  const isFinal = (task: string): boolean => rows.some((row) => row.name === task && row.provisional === false);
+  return answer.tasks.every(isFinal) ? { ...answer, provisional: undefined } : answer;
+};
+
+/** Says where the numbers come from, and whether they are final. */
+export const originLines = ({ origin, provisional }: AnswerView): readonly string[] =>
+  provisional ? [...origin, provisional] : origin;
 
 interface WarningsProps {
   readonly warnings: readonly string[];
@@ -35,10 +46,8 @@ interface ReportProps {
   /** Sets the cards side by side. */
   readonly tiled?: boolean;
 }
-export const Report = ({
-  answer: { warnings, tables, fit, origin, costs, tasks },
-  tiled = tables.length > 1,
-}: ReportProps) => {
+export const Report = ({ answer, tiled = answer.tables.length > 1 }: ReportProps) => {
+  const { warnings, tables, fit, costs, tasks } = answer;
   const titles = titlesOf(tables);
   return (
     <>
@@ -55,7 +64,7 @@ export const Report = ({
         })}
       </div>
       <div>
-        <Paragraphs class="quiet" of={origin} />
+        <Paragraphs class="quiet" of={originLines(answer)} />
         {costs.length > 0 && (
           <details class="quiet">
             <summary>

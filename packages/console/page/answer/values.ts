@@ -4,6 +4,7 @@
  * symbol such as "$", or empty if the currency is unknown.
  */
 import type { AnswerColumn, AnswerTable, AnswerValue, NoisedNumber, Unit } from '../../src/api-sql.ts';
+import { TOTAL } from '../../src/titles.ts';
 import { capitalizeFirst, humanize } from '../format.ts';
 
 export const isNoised = (value: AnswerValue | undefined): value is NoisedNumber =>
@@ -114,12 +115,14 @@ export const NO_VALUE = '(no value)';
  */
 export const keyWriter = ({ columns, rows }: AnswerTable, index: number): ((value: AnswerValue) => string) => {
   const column = columns[index]!;
-  const texts = rows.map(({ values }) => values[index]).filter((value) => typeof value === 'string');
+  const keys = rows.map(({ values }) => values[index]).filter((value) => value !== TOTAL);
+  const texts = keys.filter((value) => typeof value === 'string');
   const areDays = column.type === 'date' && texts.every((day) => DAY.test(day));
   const areMonths = new Set(texts).size > 1 && texts.every((day) => day.endsWith('-01'));
   const areNames = texts.every((text) => SNAKE_CASE.test(text));
   return (value) => {
     if (value === null) return NO_VALUE;
+    if (value === TOTAL) return TOTAL;
     if (typeof value === 'string' && areNames) return humanize(value);
     if (typeof value === 'string' && areDays) return dateText(value, areMonths);
     if (typeof value === 'number' && column.currency !== undefined)

@@ -1,22 +1,23 @@
 /** The screen that asks the saved questions as one report, for a period. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { Dashboard, DashboardChoice, SavedQuestions } from '../../src/api-sql.ts';
+import type { Dashboard, DashboardChoice, SavedQuestions, SqlQuestion } from '../../src/api-sql.ts';
+import { EMPTY_QUESTION, questionKey } from '../../src/sql-question.ts';
 import { formatCount } from '../format.ts';
 import { useDraft } from '../hooks.ts';
 import { Heading, LoadedView, Paragraphs, Switch } from '../parts.tsx';
-import { useApi, type Around } from '../server.ts';
+import { defaultNamespace, useApi, type Around } from '../server.ts';
 import { Answer, AskButton, useAsking, type Asker } from '../sql/asking.tsx';
-import { EMPTY_SETTINGS, type SqlSettings } from '../sql/draft.ts';
 import { Estimate, Settings, warningsOf } from '../sql/estimate.tsx';
+import { useSavedQuestions } from '../sql/saved-questions.tsx';
 import { ProblemNotice } from '../trouble.tsx';
 import { presetsFor } from './periods.ts';
 
-interface DashboardDraft extends DashboardChoice, SqlSettings {
+interface DashboardDraft extends DashboardChoice, Omit<SqlQuestion, 'sql'> {
   /** The id of the last report that was asked. */
   readonly asked: string;
 }
-const EMPTY: DashboardDraft = { ...EMPTY_SETTINGS, without: [], first: '', last: '', column: '', asked: '' };
+const EMPTY: DashboardDraft = { ...EMPTY_QUESTION, without: [], first: '', last: '', column: '', asked: '' };
 
 interface FilterProps {
   readonly choice: DashboardChoice;
@@ -53,7 +54,9 @@ const PeriodColumn = ({ choice, change, dashboard }: PeriodProps): ComponentChil
 
 const PeriodFilter = ({ choice, change, dashboard }: PeriodProps): ComponentChildren => {
   const tables = useApi('tables');
-  const presets = presetsFor(tables.value ?? []);
+  const all = tables.value ?? [];
+  const read = all.filter(({ name }) => dashboard?.tables.includes(name));
+  const presets = presetsFor(read.length > 0 ? read : all, new Date().toISOString().slice(0, 10));
   const presetNames = [...presets.keys()];
   const isChosen = (name: string): boolean => {
     const { first, last } = presets.get(name)!;
@@ -67,7 +70,7 @@ const PeriodFilter = ({ choice, change, dashboard }: PeriodProps): ComponentChil
   );
   return (
     <div class="row wide">
-      {!tables.pending && (
+      {!tables.pending && dashboard && (
         <Switch
           label="Period"
           options={presetNames}
@@ -126,12 +129,13 @@ const Price = ({ asker }: { readonly asker: Asker }): ComponentChildren => {
 };
 
 /** Fetches a stored answer without a click. It is free, and is asked with a fee of at most zero. */
-const useStoredAnswer = (asker: Asker, sql: string): void => {
-  const isWanted = asker.isReady && asker.estimate?.stored === true && asker.last?.question.sql !== sql;
+const useStoredAnswer = (asker: Asker): void => {
+  const key = questionKey(asker.question);
+  const isWanted = asker.isReady && asker.estimate?.stored === true && !asker.isAnswerCurrent;
   const [fetched, setFetched] = useState('');
   useEffect(() => {
-    if (!isWanted || fetched === sql) return;
-    setFetched(sql);
+    if (!isWanted || fetched === key) return;
+    setFetched(key);
     asker.ask();
   }, [isWanted]);
 };
@@ -140,10 +144,13 @@ const Board = ({ saved, ...around }: Around & { readonly saved: SavedQuestions }
   const [draft, setDraft] = useDraft('dashboard', () => EMPTY);
   const change = (to: Partial<DashboardDraft>) => setDraft((last) => ({ ...last, ...to }));
   const { without, first, last, column, asked, ...settings } = draft;
-  const dashboard = useApi('dashboard', { without, first, last, column }, { delayMs: 250 });
+  const { usage, vaults = '' } = settings;
+  const namespace = settings.namespace.trim() || defaultNamespace(around).namespace;
+  const choice = { without, first, last, column, namespace, usage, vaults };
+  const dashboard = useApi('dashboard', choice, { delayMs: 250, version: saved.questions });
   const sql = dashboard.problem ? '' : (dashboard.value?.sql ?? '');
   const asker = useAsking(around, { typed: { ...settings, sql }, asked, change, isOutdated: dashboard.pending });
-  useStoredAnswer(asker, sql);
+  useStoredAnswer(asker);
 
   const leftOut = (dashboard.value?.leftOut ?? []).map(({ name, why }) => `${name} is left out. ${why}`);
   return (
@@ -165,7 +172,7 @@ const Board = ({ saved, ...around }: Around & { readonly saved: SavedQuestions }
 };
 
 export const DashboardPage = (around: Around): ComponentChildren => {
-  const saved = useApi('saved');
+  const saved = useSavedQuestions();
   const count = saved.value?.questions.length ?? 0;
   return (
     <>

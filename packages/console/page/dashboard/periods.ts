@@ -1,31 +1,43 @@
 /** The periods that the dashboard offers with one click. */
-import type { DashboardChoice, TableView } from '../../src/api-sql.ts';
+import type { DashboardChoice, Period, TableView } from '../../src/api-sql.ts';
+import { coveredBy, daysAfter, daysIn } from '../../src/period.ts';
 
-export type Period = Pick<DashboardChoice, 'first' | 'last'>;
-
-const DAY_MS = 86_400_000;
-const dayOf = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
-
-/** The last whole month, quarter or year that has ended with `day` or before it. */
-export const lastPeriod = (months: number, day: string): Period => {
-  const next = new Date(Date.parse(day) + DAY_MS);
-  const end = next.getUTCMonth() - (next.getUTCMonth() % months);
-  const startOf = (month: number): number => Date.UTC(next.getUTCFullYear(), month);
-  return { first: dayOf(startOf(end - months)), last: dayOf(startOf(end) - DAY_MS) };
+/** The month, quarter or year that holds `day`. */
+const periodAround = (months: number, day: string): Period => {
+  const date = new Date(day);
+  const start = date.getUTCMonth() - (date.getUTCMonth() % months);
+  const startOf = (month: number): string =>
+    new Date(Date.UTC(date.getUTCFullYear(), month)).toISOString().slice(0, 10);
+  return { first: startOf(start), last: daysAfter(startOf(start + months), -1) };
 };
 
+const daysInBoth = (a: Period, b: Period): number =>
+  daysIn({ first: a.first > b.first ? a.first : b.first, last: a.last < b.last ? a.last : b.last });
+
 /**
- * Returns the preset periods. None ends after yesterday, or after the last day that a Vault covers.
+ * The last month, quarter or year of the covered days that has ended before today. If the data end within it, the one
+ * before is taken where that has more of their days. Undefined if neither has any.
  */
-export const presetsFor = (tables: readonly TableView[]): ReadonlyMap<string, Period> => {
-  const covered = tables.flatMap(({ vaults = [] }) => vaults.flatMap(({ period }) => period?.slice(-10) ?? []));
-  const yesterday = dayOf(Date.now() - DAY_MS);
-  const latest = covered.toSorted().at(-1) ?? yesterday;
-  const day = latest < yesterday ? latest : yesterday;
-  return new Map([
-    ['All time', { first: '', last: '' }],
-    ['Last month', lastPeriod(1, day)],
-    ['Last quarter', lastPeriod(3, day)],
-    ['Last year', lastPeriod(12, day)],
-  ]);
+export const lastPeriod = (months: number, covered: Period, today: string): Period | undefined => {
+  const latest = periodAround(months, covered.last < today ? covered.last : today);
+  const earlier = periodAround(months, daysAfter(latest.first, -1));
+  const isWhole = latest.last <= covered.last;
+  const isBetter = isWhole || daysInBoth(latest, covered) >= daysInBoth(earlier, covered);
+  const chosen = latest.last < today && isBetter ? latest : earlier;
+  return daysInBoth(chosen, covered) > 0 ? chosen : undefined;
+};
+
+const MONTHS = { 'Last month': 1, 'Last quarter': 3, 'Last year': 12 };
+
+/** If no Vault says which days it covers, the periods are those of the calendar. */
+export const presetsFor = (
+  tables: readonly TableView[],
+  today: string,
+): ReadonlyMap<string, Pick<DashboardChoice, 'first' | 'last'>> => {
+  const covered = coveredBy(tables.flatMap(({ vaults = [] }) => vaults)) ?? { first: '1900-01-01', last: today };
+  const presets = Object.entries(MONTHS).flatMap(([name, months]) => {
+    const period = lastPeriod(months, covered, today);
+    return period ? [[name, period] as const] : [];
+  });
+  return new Map([['All time', { first: '', last: '' }], ...presets]);
 };

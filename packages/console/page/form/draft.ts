@@ -5,7 +5,8 @@
  * their Vault.
  */
 import type { AttributeChoice, Choices, DomainChoice } from '../../src/api.ts';
-import type { SqlQuestion } from '../../src/api-sql.ts';
+import type { Period, SqlQuestion } from '../../src/api-sql.ts';
+import { daysAfter, daysIn } from '../../src/period.ts';
 import { parseAudienceSql } from './audience-sql.ts';
 
 export const TEMPLATES = [
@@ -17,6 +18,7 @@ export const TEMPLATES = [
 /** Whether the template is asked as an SQL report, which keeps no audience. */
 export const asksInSql = ({ template }: QuestionDraft): boolean => template === 'Count' || template === 'Average';
 type Template = (typeof TEMPLATES)[number];
+export const templateNamed = (name: Template['name']): Template => TEMPLATES.find((one) => one.name === name)!;
 
 /** A condition lists an attribute's buckets under `in`, or else has a range of days. */
 export interface DraftCondition {
@@ -39,6 +41,8 @@ export interface QuestionDraft extends Readonly<Record<TypedField, string>> {
   readonly fresh: boolean;
   /** The id of the last question that was asked in SQL. */
   readonly asked: string;
+  /** Set once the user has changed the question. */
+  readonly isEdited?: boolean;
 }
 
 type WorkFields = Pick<QuestionDraft, 'template' | 'domain' | 'where' | WorkField>;
@@ -48,14 +52,22 @@ const UNSET = { budget: '', within: '', questions: '', quorum: '', name: '', max
 const DEFAULTS = { periodDays: 90, keepDays: 7, records: 3, epsilon: 0.5 };
 
 const DAY_SECONDS = 86_400;
-const daysAgo = (days: number): string => new Date(Date.now() - days * DAY_SECONDS * 1000).toISOString().slice(0, 10);
 /**
- * Returns a default condition. `finest` is the fewest days or buckets that a condition may name.
+ * Returns a default condition. `finest` is the fewest days or buckets that a condition may name. Its days are the last
+ * that the Vaults cover. If they don't say which those are, the user must choose.
  */
-export const conditionOn = ({ name, kind, buckets, finest }: AttributeChoice): DraftCondition =>
-  kind === 'day'
-    ? { attribute: name, from: daysAgo(Math.max(finest, DEFAULTS.periodDays)), until: daysAgo(0) }
-    : { attribute: name, in: buckets.slice(0, finest) };
+export const conditionOn = ({ name, kind, buckets, finest }: AttributeChoice, covered?: Period): DraftCondition => {
+  if (kind !== 'day') return { attribute: name, in: buckets.slice(0, finest) };
+  if (!covered) return { attribute: name, from: '', until: '' };
+  const today = new Date().toISOString().slice(0, 10);
+  const last = covered.first <= today && today < covered.last ? today : covered.last;
+  const days = Math.max(finest, Math.min(DEFAULTS.periodDays, daysIn({ ...covered, last })));
+  return { attribute: name, from: daysAfter(last, 1 - days), until: daysAfter(last, 1) };
+};
+
+/** Whether a condition names days, and the Vaults say that they cover none of them. */
+export const missesData = ({ from, until }: DraftCondition, covered: Period | undefined): boolean =>
+  Boolean(covered && from && until && (until <= covered.first || from > covered.last));
 
 /** Returns a default question that is valid without changes. */
 export const draftOf = (
@@ -80,6 +92,25 @@ export const draftOf = (
     vaults: '',
     namespace: '',
     ...UNSET,
+  };
+};
+
+/** Changes the template. The fields follow its defaults, unless the user has changed them. */
+export const withTemplate = (
+  draft: QuestionDraft,
+  to: Template['name'],
+  domain: DomainChoice,
+  choices: Choices,
+): QuestionDraft => {
+  const before = draftOf(templateNamed(draft.template), domain, choices);
+  const after = draftOf(templateNamed(to), domain, choices);
+  const followed = (key: 'usage' | 'groupBy'): string => (draft[key] === before[key] ? after[key] : draft[key]);
+  return {
+    ...draft,
+    template: to,
+    usage: followed('usage'),
+    groupBy: followed('groupBy'),
+    measured: draft.measured || after.measured,
   };
 };
 
@@ -110,10 +141,8 @@ export const specOf = (draft: QuestionDraft): object => ({
   ...workOf(draft),
   usage: draft.usage,
   privacy: { epsilon: draft.epsilon, minimumResultCardinality: Number(draft.minimum) },
-  coordination: { quorum: draft.quorum === '' ? 'all' : Number(draft.quorum), vaults: draft.vaults },
+  coordination: { quorum: ['', 'all'].includes(draft.quorum) ? 'all' : Number(draft.quorum), vaults: draft.vaults },
 });
-
-const AMOUNT_OR_EMPTY = /^(\d+(\.\d{1,8})?)?$/;
 
 /** Describes the input that the form still lacks, if any. */
 export const missingInputOf = (draft: QuestionDraft): string | undefined => {
@@ -122,8 +151,8 @@ export const missingInputOf = (draft: QuestionDraft): string | undefined => {
   );
   if (incomplete)
     return `Choose ${incomplete.in ? 'a value' : 'both days'} for ${incomplete.attribute}, or remove that condition.`;
+  if (draft.where.some(({ from, until }) => from && until && until <= from)) return 'The period ends before it begins.';
   if (draft.template === 'Average' && !draft.measured) return 'This domain has no number to average.';
-  if (!AMOUNT_OR_EMPTY.test(draft.maxFee)) return 'Write the highest fee as a number, such as 7.5.';
   return undefined;
 };
 

@@ -1,6 +1,7 @@
 /** The form fields of a question, derived from the catalogue. */
 import type { ComponentChildren } from 'preact';
 import type { AttributeChoice, Choices, DomainChoice } from '../../src/api.ts';
+import type { Period } from '../../src/api-sql.ts';
 import { asksInSql, conditionOn, type DraftCondition, type QuestionDraft, type TypedField } from './draft.ts';
 import { Card } from '../parts.tsx';
 import { capitalizeFirst, formatCount, humanize } from '../format.ts';
@@ -9,11 +10,13 @@ import { IfMoney } from '../has-money.ts';
 interface ConditionFieldsProps {
   readonly of: AttributeChoice;
   readonly condition: DraftCondition;
+  readonly covered: Period | undefined;
   readonly change: (to: DraftCondition) => void;
 }
 const ConditionFields = ({
   of: { name, description, kind, buckets, finest },
   condition,
+  covered,
   change,
 }: ConditionFieldsProps): ComponentChildren => {
   const has = (bucket: string): boolean => condition.in?.includes(bucket) ?? false;
@@ -35,6 +38,7 @@ const ConditionFields = ({
         <b>{capitalizeFirst(humanize(name))}</b>
         <p class="quiet">
           {description} At least {formatCount(finest, kind === 'day' ? 'day' : 'value')}.
+          {kind === 'day' && covered && ` The Vaults say that they cover ${covered.first} to ${covered.last}.`}
         </p>
       </div>
       {kind === 'day' ? (
@@ -57,7 +61,7 @@ const ConditionFields = ({
 
 interface ConditionsProps {
   readonly title: string;
-  readonly attributes: readonly AttributeChoice[];
+  readonly domain: DomainChoice;
   readonly chosen: readonly DraftCondition[];
   readonly change: (to: readonly DraftCondition[]) => void;
 }
@@ -65,7 +69,7 @@ interface ConditionsProps {
  * Edits a list of conditions. The buttons that add and remove a condition stay in place, so the
  * focus is never lost.
  */
-const Conditions = ({ title, attributes, chosen, change }: ConditionsProps): ComponentChildren => {
+const Conditions = ({ title, domain: { attributes, covered }, chosen, change }: ConditionsProps): ComponentChildren => {
   const usable = attributes.filter(({ kind }) => kind !== 'number');
   const conditionFor = ({ name }: AttributeChoice) => chosen.find(({ attribute }) => attribute === name);
   // Keep the catalogue's order, so that the same question gets the same name.
@@ -81,7 +85,7 @@ const Conditions = ({ title, attributes, chosen, change }: ConditionsProps): Com
           <button
             class="adds"
             aria-pressed={conditionFor(choice) !== undefined}
-            onClick={() => setCondition(choice, conditionFor(choice) ? undefined : conditionOn(choice))}
+            onClick={() => setCondition(choice, conditionFor(choice) ? undefined : conditionOn(choice, covered))}
           >
             <span aria-hidden="true">{conditionFor(choice) ? '×' : '+'} </span>
             {capitalizeFirst(humanize(choice.name))}
@@ -96,6 +100,7 @@ const Conditions = ({ title, attributes, chosen, change }: ConditionsProps): Com
             key={choice.name}
             of={choice}
             condition={condition}
+            covered={covered}
             change={(to) => setCondition(choice, to)}
           />
         );
@@ -172,7 +177,7 @@ const TemplateFields = (form: FormProps): ComponentChildren => {
 
 const QuestionCard = (form: FormProps): ComponentChildren => {
   const { draft, choices, change } = form;
-  const { attributes, description } = form.domain;
+  const { description } = form.domain;
   const domainNames = choices.domains.map(({ name }) => name);
   return (
     <Card title="Question">
@@ -185,12 +190,7 @@ const QuestionCard = (form: FormProps): ComponentChildren => {
           {description} Only subjects who consent to {draft.usage} take part.
         </p>
       </div>
-      <Conditions
-        title="Conditions"
-        attributes={attributes}
-        chosen={draft.where}
-        change={(where) => change({ where })}
-      />
+      <Conditions title="Conditions" domain={form.domain} chosen={draft.where} change={(where) => change({ where })} />
       <TemplateFields {...form} />
     </Card>
   );

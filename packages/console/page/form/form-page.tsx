@@ -1,8 +1,19 @@
 /** The screen for asking by a form, with its price and expected error. */
 import type { ComponentChildren } from 'preact';
 import type { Choices, DomainChoice, Preview } from '../../src/api.ts';
-import { useDraft } from '../hooks.ts';
-import { asksInSql, draftOf, missingInputOf, specOf, TEMPLATES, type QuestionDraft } from './draft.ts';
+import { statedSettings } from '../../src/sql-question.ts';
+import { keepDraft, keptDraft, useDraft } from '../hooks.ts';
+import {
+  asksInSql,
+  draftOf,
+  missesData,
+  missingInputOf,
+  specOf,
+  templateNamed,
+  TEMPLATES,
+  withTemplate,
+  type QuestionDraft,
+} from './draft.ts';
 import { Form } from './fields.tsx';
 import { Outlook } from './outlook.tsx';
 import { SqlQuestion } from './sql-question.tsx';
@@ -34,7 +45,7 @@ const SqlCard = ({ sql, draft, namespace }: SqlCardProps): ComponentChildren => 
   <Card
     title="In SQL"
     beside={
-      <button onClick={() => openInEditor({ sql: sql.text, usage: draft.usage, namespace, vaults: draft.vaults })}>
+      <button onClick={() => openInEditor({ ...statedSettings(draft), sql: sql.text, namespace })}>
         Open in the editor
       </button>
     }
@@ -52,16 +63,26 @@ interface ComposerProps extends Around {
 const domainNamed = (name: string, { choices, defaultDomain }: ComposerProps): DomainChoice =>
   choices.domains.find((domain) => domain.name === name) ?? defaultDomain;
 
+const REPLACE_QUESTION = 'This replaces what you have entered in the form. Go on?';
+
 const changedDraft = (last: QuestionDraft, to: Partial<QuestionDraft>, props: ComposerProps): QuestionDraft => {
+  const { choices, tasks } = props;
+  // Another domain has other attributes, so it starts again from its default question.
+  if (to.domain)
+    return {
+      ...draftOf(templateNamed(last.template), domainNamed(to.domain, props), choices),
+      namespace: last.namespace,
+    };
   // If a Task already has the draft's name, the changed question needs another name. An empty name
   // lets the server choose it.
-  const isNameTaken = props.tasks.rows.some(({ name }) => name === last.name);
-  const changed = { ...last, name: isNameTaken ? '' : last.name, ...to };
-  if (!to.template && !to.domain) return changed;
-  // Another template or domain starts again from its default question.
-  const template = TEMPLATES.find(({ name }) => name === changed.template) ?? TEMPLATES[0];
-  return { ...draftOf(template, domainNamed(changed.domain, props), props.choices), namespace: last.namespace };
+  const named = tasks.rows.some(({ name }) => name === last.name) ? { ...last, name: '' } : last;
+  if (to.template) return withTemplate(named, to.template, domainNamed(last.domain, props), choices);
+  return { ...named, ...to, ...(!('fresh' in to) && { isEdited: true }) };
 };
+
+/** A count or an average ignores the fields of a Task, so a fault in one that it hides must not stop it. */
+const previewed = (draft: QuestionDraft, { minimum }: Choices): QuestionDraft =>
+  asksInSql(draft) ? { ...draft, name: '', maxFee: '', quorum: '', minimum: String(minimum) } : draft;
 
 /**
  * Keeps the draft, and has the server preview it. A count or an average is then asked as SQL, and
@@ -70,15 +91,21 @@ const changedDraft = (last: QuestionDraft, to: Partial<QuestionDraft>, props: Co
 const Composer = (props: ComposerProps): ComponentChildren => {
   const { choices, defaultDomain, session, tasks } = props;
   const [draft, setDraft] = useDraft('draft', () => draftOf(TEMPLATES[0], defaultDomain, choices));
-  const change = (to: Partial<QuestionDraft>): void => setDraft((last) => changedDraft(last, to, props));
+  const change = (to: Partial<QuestionDraft>): void => {
+    const isDeclined = to.domain !== undefined && draft.isEdited && !confirm(REPLACE_QUESTION);
+    // A copy is drawn again, which puts the old domain back into its field.
+    setDraft((last) => (isDeclined ? { ...last } : changedDraft(last, to, props)));
+  };
   const rename = (name: string): void => change({ name });
 
   const isSql = asksInSql(draft);
   const guess = defaultNamespace({ session, tasks });
-  const namespace = draft.namespace || guess.namespace;
+  const namespace = draft.namespace.trim() || guess.namespace;
+  const domain = domainNamed(draft.domain, props);
+  const sent = previewed(draft, choices);
   const preview = useApi(
     'preview',
-    { namespace, name: draft.name, maxFee: draft.maxFee, spec: specOf(isSql ? { ...draft, quorum: '' } : draft) },
+    { namespace, name: sent.name, maxFee: sent.maxFee, spec: specOf(sent) },
     { delayMs: 60, everyMs: 15_000 },
   );
   const missingInput = missingInputOf(draft);
@@ -87,13 +114,7 @@ const Composer = (props: ComposerProps): ComponentChildren => {
   const sql = problem ? undefined : preview.value?.sql;
 
   const fields = (
-    <Form
-      draft={draft}
-      domain={domainNamed(draft.domain, props)}
-      choices={choices}
-      defaults={preview.value?.question ?? {}}
-      change={change}
-    />
+    <Form draft={draft} domain={domain} choices={choices} defaults={preview.value?.question ?? {}} change={change} />
   );
   const inSql = sql && <SqlCard sql={sql} draft={draft} namespace={namespace} />;
   return (
@@ -112,14 +133,19 @@ const Composer = (props: ComposerProps): ComponentChildren => {
           <div class="stack">{fields}</div>
           <div class="beside">
             <Card title="What to expect">
+              {draft.where.some((condition) => missesData(condition, domain.covered)) && (
+                <p class="trouble">
+                  The Vaults say that they cover none of these days, so the audience would be empty.
+                </p>
+              )}
               <LoadedView loaded={problem ? { problem } : preview} doing="Working out the cost">
-                {(value) => <Outlook preview={value} session={session} tasks={tasks} ready={ready} rename={rename} />}
+                {(value) => <Outlook preview={value} usage={draft.usage} {...{ session, tasks, ready, rename }} />}
               </LoadedView>
             </Card>
           </div>
           <div class="stack">
             {inSql}
-            {preview.value && <Yaml text={preview.value.yaml} />}
+            {!problem && preview.value && <Yaml text={preview.value.yaml} />}
           </div>
         </div>
       )}
@@ -128,7 +154,10 @@ const Composer = (props: ComposerProps): ComponentChildren => {
 };
 
 export const openInForm = (draft: QuestionDraft): void => {
-  sessionStorage.setItem('draft', JSON.stringify(draft));
+  const last = keptDraft<QuestionDraft>('draft');
+  const wouldLose = last?.isEdited && JSON.stringify(specOf(last)) !== JSON.stringify(specOf(draft));
+  if (wouldLose && !confirm(REPLACE_QUESTION)) return;
+  keepDraft('draft', draft);
   location.assign('#/ask');
 };
 

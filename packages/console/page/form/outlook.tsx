@@ -2,6 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ApiProblem, BudgetView, ConsoleQuestion, Preview, QuestionEstimate } from '../../src/api.ts';
+import { purposeText } from '../../src/sql-question.ts';
 import { returnText } from '../budget.tsx';
 import { Figure, LoadedView, Meter, Paragraphs } from '../parts.tsx';
 import { callApi, type Around, type TaskListState } from '../server.ts';
@@ -71,11 +72,12 @@ const COPY_NUMBER = /-\d{1,3}$/;
 
 interface SubmitProps {
   readonly question: ConsoleQuestion;
+  readonly usage: string;
   readonly ready: boolean;
   readonly tasks: TaskListState;
   readonly rename: (name: string) => void;
 }
-const Submit = ({ question, ready, tasks, rename }: SubmitProps): ComponentChildren => {
+const Submit = ({ question, usage, ready, tasks, rename }: SubmitProps): ComponentChildren => {
   const [sending, setSending] = useState(false);
   const [problem, setProblem] = useState<ApiProblem>();
   const isTaken = (name: string): boolean =>
@@ -114,7 +116,8 @@ const Submit = ({ question, ready, tasks, rename }: SubmitProps): ComponentChild
           'Submitting…'
         ) : (
           <span>
-            Submit<IfMoney> for at most {sym(question.maxFee)}</IfMoney>
+            Submit{ready && <IfMoney> for at most {sym(question.maxFee)}</IfMoney>}
+            {purposeText(usage)}
           </span>
         )}
       </button>
@@ -123,13 +126,13 @@ const Submit = ({ question, ready, tasks, rename }: SubmitProps): ComponentChild
   );
 };
 
-interface OutlookProps extends Around, Pick<SubmitProps, 'ready' | 'rename'> {
+interface OutlookProps extends Around, Pick<SubmitProps, 'usage' | 'ready' | 'rename'> {
   readonly preview: Preview;
 }
-export const Outlook = ({ preview, session, tasks, ready, rename }: OutlookProps): ComponentChildren => {
+export const Outlook = ({ preview, session, ...submitting }: OutlookProps): ComponentChildren => {
   const { question, outlook } = preview;
   if ('problem' in outlook) return <ProblemNotice problem={outlook.problem} />;
-  const submit = <Submit key={question.name} question={question} ready={ready} tasks={tasks} rename={rename} />;
+  const submit = <Submit key={question.name} question={question} {...submitting} />;
   return (
     <>
       <Expected {...outlook.value} />

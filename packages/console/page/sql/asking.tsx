@@ -2,10 +2,11 @@
 import type { ComponentChildren, RefObject } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Asking, SqlEstimate, SqlQuestion, SqlRefusal } from '../../src/api-sql.ts';
-import type { ApiProblem } from '../../src/api.ts';
+import type { ApiProblem, TaskRow } from '../../src/api.ts';
+import { purposeText, questionKey } from '../../src/sql-question.ts';
 import { firstComment } from '../../src/titles.ts';
 import { SaveAsHtml } from '../answer/html-file.tsx';
-import { Report, Warnings } from '../answer/report.tsx';
+import { asOfNow, Report, Warnings } from '../answer/report.tsx';
 import { humanize, linkTo, sym } from '../format.ts';
 import { PrintButton, Waiting } from '../parts.tsx';
 import { callApi, defaultNamespace, useApi, type ApiOutput, type Around, type Loaded } from '../server.ts';
@@ -35,11 +36,16 @@ export interface Asker extends Pricing {
   readonly question: SqlQuestion;
   /** The namespace that applies if none is typed. */
   readonly namespace: string;
+  /** Whether the quote is that of the question on the screen. */
+  readonly isQuoteCurrent: boolean;
   readonly isReady: boolean;
   readonly isUnderWay: boolean;
   /** The id of the last question that was asked. `last` has its progress or its outcome. */
   readonly asked: string;
   readonly last: Asking | null | undefined;
+  /** Whether `last` asked the question on the screen. */
+  readonly isAnswerCurrent: boolean;
+  readonly rows: readonly TaskRow[];
   readonly answerFrame: RefObject<HTMLDivElement | null>;
   readonly session: Around['session'];
   readonly problem: ApiProblem | undefined;
@@ -73,6 +79,9 @@ export const useAsking = (around: Around, { typed, asked, change, isOutdated = f
   const isQuoteCurrent = !quote.pending && !isOutdated && isSettled;
   const isReady = hasKeys && !isBusy && isQuoteCurrent && estimate !== undefined && !estimate.obstacle;
 
+  const last = asking.pending ? undefined : asking.value;
+  const isAnswerCurrent = !isOutdated && Boolean(last && questionKey(last.question) === questionKey(question));
+
   const answerFrame = useRef<HTMLDivElement>(null);
   // This is true from asking until the outcome arrives, so that only a new answer is scrolled to.
   const isAwaited = useRef(false);
@@ -91,7 +100,7 @@ export const useAsking = (around: Around, { typed, asked, change, isOutdated = f
   useEffect(() => {
     if (isBusy || !isAwaited.current) return;
     isAwaited.current = false;
-    if (asking.value?.question.sql === question.sql) answerFrame.current?.scrollIntoView({ block: 'nearest' });
+    if (isAnswerCurrent) answerFrame.current?.scrollIntoView({ block: 'nearest' });
   }, [isBusy]);
 
   return {
@@ -100,32 +109,34 @@ export const useAsking = (around: Around, { typed, asked, change, isOutdated = f
     quote,
     refusal,
     estimate,
+    isQuoteCurrent,
     isReady,
     isUnderWay,
     asked,
     answerFrame,
     session: around.session,
-    last: asking.pending ? undefined : asking.value,
+    last,
+    isAnswerCurrent,
+    rows: around.tasks.rows,
     problem: problem ?? asking.problem,
     ask: () => void ask(),
     toggleFresh: () => change({ fresh: !typed.fresh }),
   };
 };
 
-const labelOf = ({ isUnderWay, estimate, session }: Asker): string => {
-  if (isUnderWay) return 'Asking…';
-  if (!estimate || session.trial) return 'Ask';
+const actionOf = ({ isQuoteCurrent, estimate, session }: Asker): string => {
+  if (!isQuoteCurrent || !estimate || session.trial) return 'Ask';
   if (estimate.stored) return 'Show the stored answer';
   return session.chainless ? 'Ask' : `Ask for at most ${sym(estimate.price)}`;
 };
 
 export const AskButton = ({ asker }: { readonly asker: Asker }): ComponentChildren => {
-  const { session, question, estimate, isReady, ask, toggleFresh } = asker;
+  const { session, question, estimate, isReady, isUnderWay, ask, toggleFresh } = asker;
   if ('problem' in session.actor) return <ProblemNotice problem={session.actor.problem} />;
   return (
     <div class="row wide">
       <button class="primary" aria-disabled={!isReady} onClick={ask}>
-        {labelOf(asker)}
+        {isUnderWay ? 'Asking…' : `${actionOf(asker)}${purposeText(question.usage)}`}
       </button>
       {(estimate?.stored || question.fresh) && (
         <label class="row">
@@ -154,10 +165,10 @@ const ProofLinks = ({ namespace, tasks }: ProofLinksProps): ComponentChildren =>
 
 interface OutcomeProps {
   readonly asking: Asking;
-  readonly isCurrent: boolean;
+  readonly asker: Asker;
   readonly tiled: boolean;
 }
-const Outcome = ({ asking: { question, progress, outcome }, isCurrent, tiled }: OutcomeProps): ComponentChildren => {
+const Outcome = ({ asking: { question, progress, outcome }, asker, tiled }: OutcomeProps): ComponentChildren => {
   const { namespace, sql } = question;
   if (!outcome) {
     const taskLink = progress && <a href={linkTo({ namespace, name: progress.task })}>{humanize(progress.state)}</a>;
@@ -168,7 +179,11 @@ const Outcome = ({ asking: { question, progress, outcome }, isCurrent, tiled }: 
     );
   }
   if ('problem' in outcome) return <ProblemNotice problem={outcome.problem} />;
-  const { warnings, verdict, tasks } = outcome.value;
+  const answer = asOfNow(
+    outcome.value,
+    asker.rows.filter((row) => row.namespace === namespace),
+  );
+  const { warnings, verdict, tasks } = answer;
   const title = tiled ? firstComment(sql) : undefined;
   return (
     <>
@@ -176,24 +191,20 @@ const Outcome = ({ asking: { question, progress, outcome }, isCurrent, tiled }: 
         <div>
           {title && <h2>{title}</h2>}
           <p class="quiet screen-only" role="status">
-            {isCurrent ? 'Answered.' : 'This answers the question before your changes.'}{' '}
+            {asker.isAnswerCurrent ? 'Answered.' : <b>This answers the question before your changes.</b>}{' '}
             <ProofLinks namespace={namespace} tasks={tasks} />
           </p>
         </div>
         <div class="row tools screen-only">
-          {!question.fit && <SaveAsHtml answer={outcome.value} namespace={namespace} title={title} />}
+          {!question.fit && <SaveAsHtml answer={answer} namespace={namespace} title={title} />}
           <PrintButton />
         </div>
       </div>
       <Warnings warnings={warnings} verdict={verdict} />
-      <Report answer={outcome.value} tiled={tiled} />
+      <Report answer={answer} tiled={tiled} />
     </>
   );
 };
-
-/** A key that tells whether an answer still belongs to the typed question. */
-const questionKey = ({ sql, fit }: SqlQuestion): string =>
-  JSON.stringify([sql, fit?.kind, fit?.label, fit?.time, fit?.event, fit?.by, fit?.until]);
 
 export const Answer = ({
   asker,
@@ -202,17 +213,10 @@ export const Answer = ({
   readonly asker: Asker;
   readonly tiled?: boolean;
 }): ComponentChildren => {
-  const { answerFrame, last, asked, question } = asker;
+  const { answerFrame, last, asked } = asker;
   return (
     <div ref={answerFrame} class="stack outcome">
-      {last && (
-        <Outcome
-          key={asked}
-          asking={last}
-          isCurrent={questionKey(last.question) === questionKey(question)}
-          tiled={tiled}
-        />
-      )}
+      {last && <Outcome key={asked} asking={last} asker={asker} tiled={tiled} />}
     </div>
   );
 };

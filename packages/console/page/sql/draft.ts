@@ -1,25 +1,28 @@
-/** The editor's text and settings. They last as long as the browser's tab. */
+/** The editor's question, and what the page knows about it. It lasts as long as the browser's tab. */
 import type { SqlQuestion, TableView } from '../../src/api-sql.ts';
+import { EMPTY_QUESTION, plainSql, questionKey } from '../../src/sql-question.ts';
+import { keepDraft, keptDraft } from '../hooks.ts';
 
 export interface SqlDraft extends SqlQuestion {
-  /** The name under which the text was saved or loaded. */
+  /** The name under which the question was saved or opened. */
   readonly name: string;
+  /** The question's key at that time. A question with another key has unsaved changes. */
+  readonly unchanged: string;
   /** The id of the last question that was asked. */
   readonly asked: string;
 }
 
-export type SqlSettings = Required<Omit<SqlQuestion, 'sql' | 'fit'>>;
-export const EMPTY_SETTINGS: SqlSettings = {
-  namespace: '',
-  usage: 'analytics',
-  budget: '',
-  within: '',
-  questions: '',
-  vaults: '',
-  quorum: '',
-  fresh: false,
-};
-const EMPTY = { ...EMPTY_SETTINGS, name: '', asked: '' };
+/** A question to open. Whatever it leaves out takes the default, and never the value of the question before it. */
+export type Opened = Pick<SqlDraft, 'sql'> & Partial<SqlDraft>;
+
+const draftOf = (opened: Opened): SqlDraft => ({
+  ...EMPTY_QUESTION,
+  name: '',
+  asked: '',
+  ...opened,
+  sql: plainSql(opened.sql),
+  unchanged: questionKey(opened),
+});
 
 /** Returns a first statement that counts people. The column `subject` identifies the person. */
 const starterOf = (tables: readonly TableView[]): string => {
@@ -30,15 +33,20 @@ const starterOf = (tables: readonly TableView[]): string => {
   return key === undefined ? `SELECT ${count}` : `SELECT ${key}, ${count}\nGROUP BY 1`;
 };
 
-export const firstDraft = (tables: readonly TableView[]): SqlDraft => ({ ...EMPTY, sql: starterOf(tables) });
+export const firstDraft = (tables: readonly TableView[]): SqlDraft => draftOf({ sql: starterOf(tables) });
 
-/**
- * Turns every line end into `\n`. The editor counts a line end as one character, so with `\r\n` the
- * position of an error from the server would point to the wrong place.
- */
-export const withPlainLines = (sql: string): string => sql.replaceAll(/\r\n?/g, '\n');
+const hasOwnChanges = (draft: SqlDraft, next: Opened): boolean =>
+  draft.sql.trim() !== '' && ![draft.unchanged, questionKey(next)].includes(questionKey(draft));
 
-export const openInEditor = (question: Pick<SqlQuestion, 'sql' | 'usage' | 'namespace' | 'vaults' | 'fit'>): void => {
-  sessionStorage.setItem('sql', JSON.stringify({ ...EMPTY, ...question, sql: withPlainLines(question.sql).trim() }));
+/** Asks before unsaved changes are lost. Undefined if the user keeps them. */
+export const replacementOf = (draft: SqlDraft | undefined, next: Opened): SqlDraft | undefined => {
+  const wouldLose = draft !== undefined && hasOwnChanges(draft, next);
+  return !wouldLose || confirm('The question in the editor is not saved. Replace it?') ? draftOf(next) : undefined;
+};
+
+export const openInEditor = (question: Opened): void => {
+  const draft = replacementOf(keptDraft<SqlDraft>('sql'), question);
+  if (!draft) return;
+  keepDraft('sql', draft);
   location.assign('#/sql');
 };

@@ -1,11 +1,11 @@
 /** The price and the error that SQL will have, and the settings that change them. */
 import type { ComponentChildren } from 'preact';
 import type { ExpectedError, SqlEstimate, SqlQuestion } from '../../src/api-sql.ts';
+import { statedSettings } from '../../src/sql-question.ts';
 import { errorText } from '../answer/values.ts';
 import { FitForecast } from '../answer/fit-card.tsx';
 import { formatCount, number, sym } from '../format.ts';
 import { Figure } from '../parts.tsx';
-import type { SqlSettings } from './draft.ts';
 import { useHasMoney } from '../has-money.ts';
 
 const MAX_UNFOLDED_STATEMENTS = 2;
@@ -99,17 +99,30 @@ const budgetHint = ({ within, fit }: SettingsProps['question']): string => {
   return within.includes('%') ? '10' : 'all';
 };
 
+/** Names the folded settings that decide whose data are asked, and how much is spent. */
+const statedText = (question: SettingsProps['question']): string => {
+  const { vaults, quorum, budget, within, fit } = statedSettings(question);
+  const parts = [
+    vaults && `Vaults: ${vaults}`,
+    quorum && `Fewest Vaults: ${quorum}`,
+    budget && `Budget: ${budget.replace(/\s*%?$/, ' %')}`,
+    within && !fit && `Within: ${within}`,
+  ];
+  return parts.filter(Boolean).join(' · ');
+};
+
+type TypedSetting = Exclude<keyof SqlQuestion, 'sql' | 'fit' | 'fresh'>;
 interface SettingsProps {
   readonly question: Omit<SqlQuestion, 'sql'>;
   /** The namespace that applies while its field is empty. */
   readonly namespace: string;
   /** Absent if the screen has its own field for the purpose. */
   readonly usages?: readonly string[];
-  readonly change: (to: Partial<SqlSettings>) => void;
+  readonly change: (to: Partial<Record<TypedSetting, string>>) => void;
   readonly children?: ComponentChildren;
 }
 export const Settings = ({ question, namespace, usages, change, children }: SettingsProps) => {
-  const field = (label: string, key: Exclude<keyof SqlSettings, 'fresh' | 'usage'>, placeholder: string) => (
+  const field = (label: string, key: TypedSetting, placeholder: string) => (
     <label class="field">
       {label}
       <input
@@ -123,7 +136,10 @@ export const Settings = ({ question, namespace, usages, change, children }: Sett
   );
   return (
     <details>
-      <summary>{usages ? 'Budget, accuracy and purpose' : 'Budget and accuracy'}</summary>
+      <summary>
+        {usages ? 'Budget, accuracy and purpose' : 'Budget and accuracy'}{' '}
+        <span class="quiet">{statedText(question)}</span>
+      </summary>
       <div class="settings">
         {field(question.within ? 'Budget, at most %' : 'Budget, in %', 'budget', budgetHint(question))}
         {!question.fit && field('Accuracy, within ±', 'within', question.budget ? 'by budget' : '5%')}

@@ -1,12 +1,16 @@
-/** Saves the editor's text as a file, and lists the files that are saved. */
+/** Saves the editor's question as a file, and lists the files that are saved. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { SavedQuestion, SavedQuestions } from '../../src/api-sql.ts';
 import type { ApiProblem, ApiReply } from '../../src/api.ts';
+import { questionKey } from '../../src/sql-question.ts';
 import { Card, LoadedView, Paragraphs } from '../parts.tsx';
-import { callApi, useApi } from '../server.ts';
+import { callApi, useApi, type Loaded } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
-import { withPlainLines } from './draft.ts';
+
+/** Follows the folder, which another browser or a text editor may change. */
+export const useSavedQuestions = (version?: number): Loaded<SavedQuestions> =>
+  useApi('saved', undefined, { version, everyMs: 1000 });
 
 interface EntryProps {
   readonly name: string;
@@ -33,21 +37,19 @@ const Entry = ({ name, isCurrent, asksToConfirm, onOpen, onDelete, onCancel }: E
 );
 
 interface SavedProps {
-  /** The editor's text, and the name that it was loaded or saved under. */
+  /** The editor's question, and the name that it was opened or saved under. */
   readonly current: SavedQuestion;
   readonly open: (question: SavedQuestion) => void;
-  readonly onSaved: (name: string) => void;
+  readonly onSaved: (question: SavedQuestion) => void;
 }
 export const SavedQuestionsCard = ({ current, open, onSaved }: SavedProps): ComponentChildren => {
   const [changes, setChanges] = useState(0);
-  const saved = useApi('saved', undefined, { version: changes });
+  const saved = useSavedQuestions(changes);
   const [typedName, setTypedName] = useState<string>();
   const [problem, setProblem] = useState<ApiProblem>();
   const [deleting, setDeleting] = useState<string>();
   const name = (typedName ?? current.name).trim();
-  const isTaken = problem?.code === 'AlreadyExists';
-  const isSaved = saved.value?.questions.some((one) => one.name === name && one.sql.trim() === current.sql.trim());
-  const saveLabel = isSaved ? 'Saved' : 'Save';
+  const isSaved = saved.value?.questions.some((one) => one.name === name && questionKey(one) === questionKey(current));
 
   const refreshAfter = (reply: ApiReply<SavedQuestions>): void => {
     setProblem('problem' in reply ? reply.problem : undefined);
@@ -55,10 +57,14 @@ export const SavedQuestionsCard = ({ current, open, onSaved }: SavedProps): Comp
   };
   const save = async (event: Event): Promise<void> => {
     event.preventDefault();
-    // Another question's file is replaced only after the user has heard that its name is taken.
-    const reply = await callApi('save', { name, sql: current.sql, replace: isTaken || name === current.name });
+    const question = { ...current, name };
+    let reply = await callApi('save', { ...question, replace: false });
+    if ('problem' in reply && reply.problem.code === 'AlreadyExists') {
+      if (!confirm(`${reply.problem.message} Replace it?`)) return;
+      reply = await callApi('save', { ...question, replace: true });
+    }
     refreshAfter(reply);
-    if ('value' in reply) onSaved(name);
+    if ('value' in reply) onSaved(question);
   };
   const rename = (to: string | undefined): void => {
     setTypedName(to);
@@ -66,7 +72,7 @@ export const SavedQuestionsCard = ({ current, open, onSaved }: SavedProps): Comp
   };
   const load = (question: SavedQuestion): void => {
     rename(undefined);
-    open({ ...question, sql: withPlainLines(question.sql).trimEnd() });
+    open(question);
   };
   // The first click asks for confirmation, and the second deletes.
   const forget = async (question: SavedQuestion): Promise<void> => {
@@ -85,7 +91,7 @@ export const SavedQuestionsCard = ({ current, open, onSaved }: SavedProps): Comp
           value={typedName ?? current.name}
           onInput={(event) => rename(event.currentTarget.value)}
         />
-        <button aria-live="polite">{isTaken ? 'Replace' : saveLabel}</button>
+        <button aria-live="polite">{isSaved ? 'Saved' : 'Save'}</button>
       </form>
       <ProblemNotice problem={problem} />
       <LoadedView loaded={saved} doing="Reading the folder">

@@ -1,6 +1,7 @@
 /** The screen for asking in SQL: the editor with its price, the tables, and the last answer. */
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { SqlRefusal, TableView } from '../../src/api-sql.ts';
+import { questionKey } from '../../src/sql-question.ts';
 import { FitFields } from '../answer/fit-choice.tsx';
 import { useDraft } from '../hooks.ts';
 import { Card, Heading, LoadedView, Waiting } from '../parts.tsx';
@@ -8,7 +9,7 @@ import { Secrecy } from '../secrecy.tsx';
 import { useApi, type Around } from '../server.ts';
 import { NOT_LOADED, ProblemNotice, Runbook } from '../trouble.tsx';
 import { Answer, AskButton, useAsking } from './asking.tsx';
-import { firstDraft, type SqlDraft } from './draft.ts';
+import { firstDraft, replacementOf, type Opened, type SqlDraft } from './draft.ts';
 import type { EditorOptions, SqlEditor } from './editor.ts';
 import { Estimate, Settings } from './estimate.tsx';
 import { JoinStartersCard } from './join-starters.tsx';
@@ -66,7 +67,7 @@ const Refused = ({ refusal, sql, goTo }: RefusedProps) => {
 const Workbench = ({ tables, ...around }: Around & { readonly tables: readonly TableView[] }) => {
   const [draft, setDraft] = useDraft('sql', () => firstDraft(tables));
   const change = (to: Partial<SqlDraft>) => setDraft((last) => ({ ...last, ...to }));
-  const { name, asked, ...typed } = draft;
+  const { name, asked, unchanged: _, ...typed } = draft;
   const asker = useAsking(around, { typed, asked, change });
   const { quote, refusal, estimate, namespace } = asker;
   const [host, editor] = useEditor({
@@ -77,9 +78,11 @@ const Workbench = ({ tables, ...around }: Around & { readonly tables: readonly T
   });
   useEffect(() => editor?.mark(quote.pending ? undefined : refusal), [editor, quote.pending, refusal]);
 
-  const open = (to: Partial<SqlDraft> & Pick<SqlDraft, 'sql'>) => {
-    editor?.replace(to.sql);
-    change(to);
+  const open = (question: Opened) => {
+    const opened = replacementOf(draft, { namespace: draft.namespace, asked, ...question });
+    if (!opened) return;
+    editor?.replace(opened.sql);
+    setDraft(opened);
   };
   const isEmpty = draft.sql.trim() === '';
   return (
@@ -110,11 +113,11 @@ const Workbench = ({ tables, ...around }: Around & { readonly tables: readonly T
       </div>
       <div class="stack screen-only">
         <TableBrowser tables={tables} insert={(word) => editor?.insert(word)} />
-        <JoinStartersCard open={({ sql }) => open({ sql, name: '', fit: undefined })} />
+        <JoinStartersCard open={({ sql }) => open({ sql })} />
         <SavedQuestionsCard
-          current={{ name, sql: draft.sql }}
+          current={{ ...typed, name }}
           open={open}
-          onSaved={(saved) => change({ name: saved })}
+          onSaved={(saved) => change({ name: saved.name, unchanged: questionKey(saved) })}
         />
       </div>
     </div>

@@ -64,7 +64,7 @@ const Column = ({ column, search, insert }: ColumnProps): ComponentChildren => {
 const servedText = ({ vaults }: TableView): string => {
   if (!vaults) return '';
   if (vaults.length === 0) return 'No Vault serves it.';
-  const periods = [...new Set(vaults.flatMap(({ period }) => period ?? []))];
+  const periods = [...new Set(vaults.flatMap(({ period }) => (period ? `${period.first} to ${period.last}` : [])))];
   const coverage = periods.length > 0 ? `, said to cover ${periods.join('; ')}` : '';
   return `${formatCount(vaults.length, 'Vault')}${coverage}.`;
 };

@@ -6,6 +6,7 @@ import { MAX_CELLS } from '@scs/protocol/plan';
 import { maxStarterEpsilon } from '@scs/client/sql';
 import type { AttributeChoice, Choices } from '../api.ts';
 import type { ConsoleGroupView } from '../in-force.ts';
+import { coveredBy } from '../period.ts';
 
 /**
  * Describes a column for the form. An `aggregate` column holds a day or a number. Any other has a
@@ -26,7 +27,8 @@ const attributeOf = ({ name, description, derivation, granularity, groupable }: 
  * of its lineage: its own and its ancestors'.
  */
 export const choicesOf = ({ genesis: { catalogue, policy }, domains }: ConsoleGroupView): Choices => {
-  const vaultsIn = (name: string): number => domains.find(({ spec }) => spec.name === name)?.status.vaults ?? 0;
+  const statusOf = (name: string) => domains.find(({ spec }) => spec.name === name)?.status;
+  const vaultsIn = (name: string): number => statusOf(name)?.vaults ?? 0;
   const usable = catalogue.queryAttributes.filter(
     ({ state, derivation }) =>
       (state === 'active' || state === 'deprecated') &&
@@ -39,11 +41,10 @@ export const choicesOf = ({ genesis: { catalogue, policy }, domains }: ConsoleGr
       .toSorted((a, b) => vaultsIn(b.name) - vaultsIn(a.name))
       .map(({ name, description }) => {
         const lineage = lineageOf(catalogue, name);
-        return {
-          name,
-          description,
-          attributes: usable.filter(({ domain }) => lineage.includes(domain)).map(attributeOf),
-        };
+        const attributes = usable.filter(({ domain }) => lineage.includes(domain)).map(attributeOf);
+        const hasOneDate = attributes.filter(({ kind }) => kind === 'day').length === 1;
+        const present = statusOf(name)?.places?.filter(({ state }) => state !== 'Gone') ?? [];
+        return { name, description, attributes, covered: hasOneDate ? coveredBy(present) : undefined };
       }),
     usages,
     maxEpsilon: formatEpsilon(policy.privacy.maxEpsilonPerTask),

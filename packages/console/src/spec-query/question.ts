@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { API_VERSION, TaskTerms, type TaskSpec } from '@scs/protocol/resources';
-import { parseWithSchema, printYaml, ScsError, keysOf } from '@scs/client/core';
+import { printYaml, ScsError, keysOf } from '@scs/client/core';
 import {
   asksAllVaults,
   longestDeadline,
@@ -18,6 +18,7 @@ import { planAudience, todayOf } from '@scs/client/planner';
 import { loadPostgres, nameQuoter } from '@scs/client/postgres';
 import { PLACEHOLDER_SUBMITTER } from '@scs/client/submit';
 import type { TaskName, Preview, ConsoleQuestion } from '../api.ts';
+import { inFormWords, typedInput, typedName } from '../field-problems.ts';
 import { audienceInSql, sqlOfQuestion } from './form-sql.ts';
 import type { ConsoleGroupView } from '../in-force.ts';
 import { estimateQuestion } from './question-estimate.ts';
@@ -32,14 +33,12 @@ const ANY_FEE = '999999999';
 const Terms = TaskTerms.omit({ submitter: true, resultKey: true, maxFee: true });
 type Terms = z.infer<typeof Terms>;
 const QuestionInput = z.object({
-  namespace: z.string().max(63),
-  name: z.string().max(253),
+  namespace: typedName,
+  name: z.literal('').or(typedName),
   maxFee: z.string().max(21),
   spec: Terms,
 });
 const Draft = z.looseObject({ spec: z.looseObject({}) });
-const parse = <T>(schema: z.ZodType<T>, input: unknown): T =>
-  parseWithSchema(schema, input, SOURCE_NAME, 'ManifestInvalid');
 
 /**
  * Identifies a question of one submitter. The deadline depends only on the policy, so it is left
@@ -82,7 +81,7 @@ const planOfAudience = async (
  * is the number of Vaults that must answer. It submits nothing.
  */
 export const previewOf = async (sources: ConsoleSources, group: ConsoleGroupView, input: unknown): Promise<Preview> => {
-  const draft = parse(Draft, input);
+  const draft = typedInput(Draft, input);
   // The form may say `quorum: all`, but a Task needs a number. The number is 1 until the estimate
   // has counted the Vaults.
   const asksAll = asksAllVaults(draft.spec);
@@ -90,9 +89,9 @@ export const previewOf = async (sources: ConsoleSources, group: ConsoleGroupView
     ...(!group.problem && { deadlineSeconds: longestDeadline(group.genesis.policy) }),
     ...withChoiceParsed(asksAll ? withQuorum(draft.spec, 1) : draft.spec, '"Vaults"'),
   };
-  const asked = parse(QuestionInput, { ...draft, spec: terms });
+  const asked = typedInput(QuestionInput, { ...draft, spec: terms });
   const submitter = valueOf(await sources.toReply(() => sources.actor()))?.address ?? PLACEHOLDER_SUBMITTER.submitter;
-  const filled = parse(TaskTerms, {
+  const filled = typedInput(TaskTerms, {
     ...PLACEHOLDER_SUBMITTER,
     ...asked.spec,
     submitter,
@@ -117,14 +116,14 @@ export const previewOf = async (sources: ConsoleSources, group: ConsoleGroupView
   return {
     question,
     yaml: yamlOf(forManifest),
-    outlook: estimate,
+    outlook: 'problem' in estimate ? { problem: inFormWords(estimate.problem) } : estimate,
     sql: sqlOfQuestion(filled, await nameQuoter()),
   };
 };
 
 /** Signs and creates the Task. If the same question already has that name, this succeeds too. */
 export const submitOnce = async (sources: ConsoleSources, input: unknown): Promise<TaskName> => {
-  const question = parse(QuestionInput, input);
+  const question = typedInput(QuestionInput, input);
   const { namespace, name } = question;
   const { settings, kube } = sources;
   const signing = {

@@ -12,14 +12,16 @@ import {
   type PrintableTable,
   type ResultColumn,
   type ResultValue,
+  type ShownRow,
 } from '@scs/client/sql';
 import type { AnswerRow, AnswerValue } from '../api-sql.ts';
+import { TOTAL } from '../titles.ts';
 
 const finiteOrNull = (number: number): number | null => (Number.isFinite(number) ? number : null);
 
 const answerValueOf = (column: ResultColumn, value: ResultValue): AnswerValue => {
   const { text, interval } = value;
-  if (text === null) return null;
+  if (text === null) return value.isTotal ? TOTAL : null;
   if (interval) {
     const { low, high, ...figures } = figuresOf(text, interval);
     return {
@@ -38,17 +40,17 @@ const answerValueOf = (column: ResultColumn, value: ResultValue): AnswerValue =>
   return plainText(column, text);
 };
 
-const keyValueOf = (column: ResultColumn, key: Constant = null): AnswerValue =>
-  answerValueOf(column, { text: key === null ? null : String(key) });
+const resultValueOf = (key: Constant = null): ResultValue => ({ text: key === null ? null : String(key) });
 
-const suppressedRow = (columns: readonly ResultColumn[], keys: readonly Constant[]): AnswerRow => ({
-  values: columns.map((column) => (column.key === undefined ? null : keyValueOf(column, keys[column.key]))),
+const suppressedRow = (columns: readonly ResultColumn[], keys: readonly Constant[]): ShownRow => ({
+  values: columns.map((column) => resultValueOf(column.key === undefined ? null : keys[column.key])),
   suppressed: true,
 });
 
 /** A column that shows a GROUP BY key. */
 interface KeyColumn {
   readonly index: number;
+  readonly column: ResultColumn;
   /** The position of each value among all values of the key. */
   readonly ranks: ReadonlyMap<AnswerValue, number>;
 }
@@ -62,32 +64,41 @@ const keyColumnsOf = (
   if (!groupBy.every(({ key }) => isShown(key))) return undefined;
   return groupBy.map(({ key, values }) => {
     const index = columns.findIndex((column) => column.key === key);
-    return { index, ranks: new Map(values.map((value, rank) => [keyValueOf(columns[index]!, value), rank])) };
+    const column = columns[index]!;
+    const ranks = new Map(values.map((value, rank) => [answerValueOf(column, resultValueOf(value)), rank]));
+    return { index, column, ranks };
   });
 };
 
 /** Numbers the cells so that the last key changes fastest. An unknown key gives NaN. */
-const cellNumberOf = ({ values }: AnswerRow, keyColumns: readonly KeyColumn[]): number => {
+const cellNumberOf = ({ values }: ShownRow, keyColumns: readonly KeyColumn[]): number => {
   let cell = 0;
-  for (const { index, ranks } of keyColumns) cell = cell * ranks.size + (ranks.get(values[index]!) ?? NaN);
+  for (const { index, column, ranks } of keyColumns)
+    cell = cell * ranks.size + (ranks.get(answerValueOf(column, values[index]!)) ?? NaN);
   return cell;
 };
 
 /**
- * Returns the result's rows. A row is added for each suppressed cell if the result has one row for
- * every other cell and shows all keys. The added rows go to their places if the result is in the
- * order of the cells, and otherwise to the end.
+ * Returns the rows of the page's table and of its CSV. A row is added for each suppressed cell if
+ * the result has one row for every other cell and shows all keys. The added rows go to their places
+ * if the result is in the order of the cells, and otherwise to the end.
  */
-export const answerRowsOf = ({ groupBy, result }: PrintableTable): AnswerRow[] => {
+export const listedRows = ({ groupBy, result }: PrintableTable): ShownRow[] => {
   const { columns, rows, suppressed, cells } = result;
-  const resultRows = rows.map((row) => ({ values: row.map((value, i) => answerValueOf(columns[i]!, value)) }));
+  const resultRows = rows.map((values) => ({ values, suppressed: false }));
   if (cells === 1 && suppressed.length === 1) return resultRows.map((row) => ({ ...row, suppressed: true }));
   if (!groupBy || rows.length + suppressed.length !== cells) return resultRows;
   const keyColumns = keyColumnsOf(groupBy, columns);
   if (!keyColumns) return resultRows;
 
   const allRows = [...resultRows, ...suppressed.map((keys) => suppressedRow(columns, keys))];
-  const byCell = (a: AnswerRow, b: AnswerRow): number => cellNumberOf(a, keyColumns) - cellNumberOf(b, keyColumns);
+  const byCell = (a: ShownRow, b: ShownRow): number => cellNumberOf(a, keyColumns) - cellNumberOf(b, keyColumns);
   const isInCellOrder = resultRows.every((row, i) => i === 0 || byCell(resultRows[i - 1]!, row) < 0);
   return isInCellOrder ? allRows.toSorted(byCell) : allRows;
 };
+
+export const answerRowsOf = (table: PrintableTable): AnswerRow[] =>
+  listedRows(table).map(({ values, suppressed }) => ({
+    values: values.map((value, i) => answerValueOf(table.result.columns[i]!, value)),
+    ...(suppressed && { suppressed }),
+  }));

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { tablesOf } from '@scs/protocol/sql';
 import { joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
+import { ScsError } from '@scs/client/core';
 import { planReport, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { JOIN_STARTERS, joinStarter } from '@scs/client/sql';
@@ -12,17 +13,28 @@ import { dashboardOf } from './dashboard.ts';
 
 vi.setConfig({ testTimeout: 60_000 });
 const demo = readFileSync(join(import.meta.dirname, '../../../../examples/demo/catalogue.yaml'), 'utf8');
-const plannerOf = (catalogue = withTableFile(demo, 'demo', 'Invalid')) => ({
-  rules: async () => ({ catalogue }),
-  plan: async (source: SqlSource) => planReport(source, catalogue, await loadPostgres(), '2018-01-01'),
-});
+const plannerOf = (catalogue = withTableFile(demo, 'demo', 'Invalid')) => {
+  const plan = async (source: SqlSource) => planReport(source, catalogue, await loadPostgres(), '2018-01-01');
+  // A cluster that is away leaves no question out.
+  const quote = (source: SqlSource) =>
+    plan(source).then(() => Promise.reject(new ScsError('ClusterUnreachable', 'Away.')));
+  return { rules: async () => ({ catalogue }), plan, quote };
+};
 const ofDemo = plannerOf();
 const { plan } = ofDemo;
 const dashboard = (saved: Readonly<Record<string, string>>, choice: Partial<DashboardChoice> = {}, planner = ofDemo) =>
   dashboardOf(
     planner,
     Object.entries(saved).map(([name, sql]) => ({ name, sql })),
-    { without: [], first: '2017-03-01', last: '2017-05-31', column: '', ...choice },
+    {
+      namespace: 'retail',
+      usage: 'analytics',
+      without: [],
+      first: '2017-03-01',
+      last: '2017-05-31',
+      column: '',
+      ...choice,
+    },
   );
 const WHERE = "WHERE purchase_day >= '2017-03-01' AND purchase_day < '2017-06-01'";
 const PEOPLE = 'SELECT count(DISTINCT subject) FROM';
@@ -39,6 +51,7 @@ test.each([
   expect(await dashboard({ Käse: sql })).toEqual({
     sql: `-- Dashboard, 2017-03-01 to 2017-05-31\n\n-- Käse\n${limited};`,
     leftOut: [],
+    tables: ['retail.purchase'],
     dates: ['purchase_day'],
     filtered: ['purchase_day'],
   }),
@@ -83,5 +96,5 @@ test('a period that is too short, backwards or no period', async () => {
     leftOut: [{ why: expect.stringContaining('7 days') }],
   });
   await expect(dashboard(saved, { last: '2016-01-01' })).rejects.toThrow('ends before it begins');
-  await expect(dashboard(saved, { first: "2017-03-01' OR true" })).rejects.toThrow('is a day such as');
+  await expect(dashboard(saved, { first: "2017-03-01' OR true" })).rejects.toThrow('Choose two days');
 });

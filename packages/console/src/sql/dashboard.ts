@@ -4,15 +4,21 @@ import { formatDay, parseDay, tablesOf, type Table } from '@scs/protocol/sql';
 import { ScsError, UsageError } from '@scs/client/core';
 import { Refusal, SqlError, withConditions, type Report } from '@scs/client/planner';
 import { loadPostgres, nameQuoter } from '@scs/client/postgres';
+import { messageIn } from '@scs/client/sql';
 import type { Dashboard, SavedQuestion } from '../api-sql.ts';
-import { request } from '../requests.ts';
-import type { SqlSources } from './sql-asking.ts';
+import { typedInput } from '../field-problems.ts';
+import { SqlForm, type SqlSources } from './sql-asking.ts';
 
-type Planner = Pick<SqlSources['session'], 'rules' | 'catalogueFor' | 'plan'>;
+type Planner = Pick<SqlSources['session'], 'rules' | 'catalogueFor' | 'plan' | 'quote'>;
 
-const day = z.string().refine((text) => text === '' || parseDay(text) !== undefined, 'is a day such as 2017-03-01');
-/** The questions to leave out, the period's first and last day, and the preferred date column. */
-const Choice = z.object({ without: z.array(z.string()), first: day, last: day, column: z.string() });
+const day = z.string().refine((text) => text === '' || parseDay(text) !== undefined);
+/** The questions to leave out, the period's first and last day, the preferred date column, and whom to ask. */
+const Choice = SqlForm.pick({ namespace: true, usage: true, vaults: true }).extend({
+  without: z.array(z.string()),
+  first: day,
+  last: day,
+  column: z.string(),
+});
 type Choice = z.infer<typeof Choice>;
 
 const dateColumnsOf = ({ columns }: Table): string[] =>
@@ -80,7 +86,7 @@ const refusalOf = (error: unknown): string => {
 interface PlannedQuestion {
   readonly name: string;
   readonly text: string;
-  readonly tables: readonly Table[];
+  readonly report: Report;
 }
 interface Selection {
   readonly included: PlannedQuestion[];
@@ -92,17 +98,31 @@ const plan = (planner: Planner, text: string): Promise<Report> => planner.plan({
 const reportSql = (questions: readonly PlannedQuestion[], choice: Choice): string =>
   [`-- Dashboard, ${periodText(choice)}`, ...questions.map(({ text }) => text)].join('\n\n');
 
+/** A question that was saved with its own purpose or Vaults is never asked under the dashboard's. */
+const whyOtherSettings = ({ fit, usage, vaults }: SavedQuestion, choice: Choice): string | undefined => {
+  if (fit) return 'It fits a model, and a dashboard shows only tables.';
+  if (usage && usage !== choice.usage) return `It is saved for ${usage}. To ask it, choose that under "Purpose".`;
+  if (vaults && vaults !== choice.vaults.trim())
+    return `It is saved for the Vaults ${vaults}. To ask it, write that under "Vaults".`;
+  return undefined;
+};
+
 const planEachAlone = async (
   planner: Planner,
   questions: readonly SavedQuestion[],
   choice: Choice,
 ): Promise<Selection> => {
   const selection: Selection = { included: [], leftOut: [] };
-  for (const { name, sql } of questions) {
+  for (const question of questions) {
+    const { name, sql } = question;
+    const why = whyOtherSettings(question, choice);
+    if (why !== undefined) {
+      selection.leftOut.push({ name, why });
+      continue;
+    }
     try {
       const report = await plan(planner, await withinPeriod(planner, sql, choice));
-      const text = await statementsOf(planner, name, report, choice);
-      selection.included.push({ name, text, tables: report.tables });
+      selection.included.push({ name, report, text: await statementsOf(planner, name, report, choice) });
     } catch (error) {
       selection.leftOut.push({ name, why: refusalOf(error) });
     }
@@ -110,20 +130,59 @@ const planEachAlone = async (
   return selection;
 };
 
+const ABOUT_VAULTS = /^(QuorumUnreachable|MatchingNotOffered|PartnerNotPermitted|ChoiceFitsNoVault)$/;
+
+/**
+ * Says why no Vault can answer these questions as one report. Any other trouble, such as an outage or a spent budget,
+ * leaves no question out. The page shows it beside the price.
+ */
+const whyRefused = async (
+  planner: Planner,
+  questions: readonly PlannedQuestion[],
+  choice: Choice,
+): Promise<string | undefined> => {
+  const { namespace, usage, vaults } = choice;
+  const source = { text: reportSql(questions, choice), name: 'The dashboard' };
+  try {
+    const { obstacle, quoteContext } = await planner.quote(source, { namespace, usage, vaults });
+    if (obstacle?.code === 'TableUnclear') return obstacle.message;
+    if (obstacle?.code !== 'QuorumUnreachable' || quoteContext.availability?.able.length !== 0) return undefined;
+    return `No Vault offers ${questions.length > 1 ? 'all their tables' : 'its tables'} for ${usage}.`;
+  } catch (error) {
+    if (!(error instanceof ScsError) || error.code.startsWith('Sql')) return refusalOf(error);
+    return ABOUT_VAULTS.test(error.code) ? messageIn('console', error.wording) : undefined;
+  }
+};
+
+/** The planner blames the statement that matches nobody, even if that is an earlier question's. */
+const whyOtherKind = (question: PlannedQuestion, earlier: PlannedQuestion): string | undefined => {
+  const [matching, other] = question.report.join ? [question, earlier] : [earlier, question];
+  const identifier = matching.report.join?.identifier.name;
+  if (identifier === undefined || other.report.join) return undefined;
+  return `${matching.name} matches people across Vaults by ${identifier}, and ${other.name} does not.`;
+};
+
 /** If the whole report is refused, adds the questions one by one to find those that fit. */
 const planTogether = async (planner: Planner, questions: PlannedQuestion[], choice: Choice): Promise<Selection> => {
-  const whyRefused = (candidates: readonly PlannedQuestion[]): Promise<string | undefined> =>
-    plan(planner, reportSql(candidates, choice)).then(() => undefined, refusalOf);
-  const allFit = questions.length === 0 || (await whyRefused(questions)) === undefined;
+  const allFit = questions.length === 0 || (await whyRefused(planner, questions, choice)) === undefined;
   if (allFit) return { included: questions, leftOut: [] };
 
-  const selection: Selection = { included: [], leftOut: [] };
+  const included: PlannedQuestion[] = [];
+  const whyLeftOut = async (question: PlannedQuestion): Promise<string | undefined> => {
+    const alone = await whyRefused(planner, [question], choice);
+    if (alone !== undefined || included.length === 0) return alone;
+    const together = await whyRefused(planner, [...included, question], choice);
+    if (together === undefined) return undefined;
+    const others = included.map(({ name }) => name).join(', ');
+    return `It can't be in one report with ${others}. ${whyOtherKind(question, included[0]!) ?? together}`;
+  };
+  const leftOut: Selection['leftOut'] = [];
   for (const question of questions) {
-    const why = await whyRefused([...selection.included, question]);
-    if (why === undefined) selection.included.push(question);
-    else selection.leftOut.push({ name: question.name, why });
+    const why = await whyLeftOut(question);
+    if (why === undefined) included.push(question);
+    else leftOut.push({ name: question.name, why });
   }
-  return selection;
+  return { included, leftOut };
 };
 
 /**
@@ -135,16 +194,17 @@ export const dashboardOf = async (
   saved: readonly SavedQuestion[],
   input: unknown,
 ): Promise<Dashboard> => {
-  const choice = request(Choice, input);
+  const choice = typedInput(Choice, input);
   if (choice.first && choice.last && choice.last < choice.first)
     throw new UsageError('The period ends before it begins.');
   const chosen = saved.filter(({ name }) => !choice.without.includes(name));
   const alone = await planEachAlone(planner, chosen, choice);
   const together = await planTogether(planner, alone.included, choice);
-  const tables = together.included.flatMap((question) => question.tables);
+  const tables = together.included.flatMap(({ report }) => report.tables);
   return {
     sql: together.included.length > 0 ? reportSql(together.included, choice) : '',
     leftOut: [...alone.leftOut, ...together.leftOut],
+    tables: [...new Set(tables.map(({ name }) => name))],
     dates: [...new Set(tables.flatMap(dateColumnsOf))],
     filtered: [...new Set(tables.flatMap((table) => periodColumnOf(table, choice) ?? []))],
   };

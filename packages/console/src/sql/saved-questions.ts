@@ -1,6 +1,7 @@
 /**
  * Keeps saved questions as files of SQL. The browser's storage would lose them, because each start
- * of the console has another port and so another origin.
+ * of the console has another port and so another origin. A last line of comment has the settings
+ * that differ from the defaults.
  */
 import { randomUUID } from 'node:crypto';
 import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
@@ -10,12 +11,43 @@ import * as z from 'zod';
 import { fileReadError, isErrno, readText, ScsError } from '@scs/client/core';
 import type { ConsoleSettings } from '../settings.ts';
 import type { SavedQuestion, SavedQuestions } from '../api-sql.ts';
+import { typedInput } from '../field-problems.ts';
 import { request } from '../requests.ts';
+import { questionKey, statedSettings } from '../sql-question.ts';
+import { SqlForm } from './sql-asking.ts';
 
 const ENDING = '.sql';
 const MAX_NAME_BYTES = 200;
 const Name = z.object({ name: z.string() });
-const Saving = Name.extend({ sql: z.string(), replace: z.boolean() });
+const Settings = SqlForm.omit({ sql: true, namespace: true, fresh: true }).exactPartial();
+const Saving = Name.extend({ ...Settings.shape, sql: z.string(), replace: z.boolean() });
+
+const SETTINGS_MARK = '-- Settings in the console:';
+const SETTINGS_LINE = new RegExp(String.raw`(?<=^|\n)${SETTINGS_MARK}(.*)\s*$`);
+
+const textOf = (question: SavedQuestion): string => {
+  const sql = question.sql.trimEnd();
+  const settings = JSON.stringify(statedSettings(question));
+  // A text that itself ends in such a line would otherwise open with that line's settings.
+  return settings === '{}' && !SETTINGS_LINE.test(sql) ? `${sql}\n` : `${sql}\n${SETTINGS_MARK} ${settings}\n`;
+};
+
+/** Throws ScsError, also for settings that can't be read: the question would be asked under others. */
+const readQuestion = async (folder: string, name: string): Promise<SavedQuestion> => {
+  const path = join(folder, name + ENDING);
+  const text = await readText(path, 'SQL');
+  const line = SETTINGS_LINE.exec(text);
+  if (!line) return { name, sql: text };
+  try {
+    const settings = statedSettings(Settings.strict().parse(JSON.parse(line[1]!)));
+    return { name, sql: text.slice(0, line.index), ...settings };
+  } catch {
+    throw new ScsError(
+      'FileUnreadable',
+      `The settings in the last line of ${path} are not valid. Correct or remove it.`,
+    );
+  }
+};
 
 export const questionFolder = ({ variable }: ConsoleSettings, given: string | undefined): string => {
   const data = variable('XDG_DATA_HOME') ?? join(variable('HOME') ?? homedir(), '.local/share');
@@ -42,7 +74,7 @@ export const savedQuestions = async (folder: string): Promise<SavedQuestions> =>
     .filter((one) => one.endsWith(ENDING) && !one.startsWith('.'))
     .toSorted((a, b) => a.localeCompare(b)))
     try {
-      questions.push({ name: file.slice(0, -ENDING.length), sql: await readText(join(folder, file), 'SQL') });
+      questions.push(await readQuestion(folder, file.slice(0, -ENDING.length)));
     } catch (cause) {
       if (!(cause instanceof ScsError)) throw cause;
       unreadable.push(cause.message);
@@ -64,14 +96,18 @@ const changing = async (folder: string, change: () => Promise<void>): Promise<Sa
 
 export const saveQuestion = (folder: string, input: unknown): Promise<SavedQuestions> =>
   changing(folder, async () => {
-    const { name, sql, replace } = request(Saving, input);
+    const { replace, ...question } = typedInput(Saving, input);
+    const { name } = question;
     const path = pathOf(folder, name);
-    const text = `${sql.trimEnd()}\n`;
+    const earlier = await readQuestion(folder, name).catch(() => undefined);
+    if (earlier && questionKey(earlier) === questionKey(question)) return;
     await mkdir(folder, { recursive: true, mode: 0o700 });
     // A full disk must not cost the earlier text, so a replacement is written beside it first.
     const writtenPath = replace ? join(folder, `.${randomUUID()}`) : path;
-    await writeFile(writtenPath, text, { flag: 'wx' }).catch((cause: unknown) => {
-      throw isErrno(cause, 'EEXIST') ? new ScsError('AlreadyExists', `Another question is saved as ${name}.`) : cause;
+    await writeFile(writtenPath, textOf(question), { flag: 'wx' }).catch((cause: unknown) => {
+      throw isErrno(cause, 'EEXIST')
+        ? new ScsError('AlreadyExists', `A different question is saved as "${name}".`)
+        : cause;
     });
     if (replace) await rename(writtenPath, path);
   });

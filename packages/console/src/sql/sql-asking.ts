@@ -22,7 +22,8 @@ import type { ApiReply } from '../api.ts';
 import type { FitChoice } from '../api-fit.ts';
 import type { Asking, SqlApi, SqlQuestion } from '../api-sql.ts';
 import { fitAnswerView, fitEstimateView } from './fit-view.ts';
-import { kubeName, request } from '../requests.ts';
+import { FIELD_RULES, typedInput, typedName } from '../field-problems.ts';
+import { request } from '../requests.ts';
 import { answerView, estimateView } from './sql-view.ts';
 
 export interface SqlSources {
@@ -46,9 +47,9 @@ export interface SqlSources {
 }
 
 const setting = z.string().max(100);
-const SqlForm = z.object({
+export const SqlForm = z.object({
   sql: z.string(),
-  namespace: kubeName,
+  namespace: typedName,
   usage: z.enum(usages),
   budget: setting,
   within: setting,
@@ -82,8 +83,7 @@ const wholeNumberOf = (text: string, maximum: number, problem: string): number |
 };
 const accuracyOf = (text: string): QuoteOptions['within'] => {
   const isShare = text.trimEnd().endsWith('%');
-  const problem = "The accuracy is a share such as 2%, or a number above 0 in the column's unit, such as 100.";
-  const number = numberOf(text, isShare ? 100 : MAX_ACCURACY, problem);
+  const number = numberOf(text, isShare ? 100 : MAX_ACCURACY, FIELD_RULES.within);
   return isShare && number !== undefined ? `${number}%` : number;
 };
 const optionsOf = ({ budget, within, questions, quorum, ...plain }: z.infer<typeof SqlForm>): QuoteOptions => ({
@@ -91,11 +91,10 @@ const optionsOf = ({ budget, within, questions, quorum, ...plain }: z.infer<type
   usage: plain.usage,
   vaults: plain.vaults,
   fresh: plain.fresh,
-  budget: numberOf(budget, 100, 'The budget is a percentage above 0 and up to 100, such as 2.5.'),
+  budget: numberOf(budget, 100, FIELD_RULES.budget),
   within: accuracyOf(within),
-  questions: wholeNumberOf(questions, MAX_QUESTIONS, '"Questions to come" is a whole number, such as 200.'),
-  quorum:
-    quorum === 'all' ? undefined : wholeNumberOf(quorum, MAX_QUORUM, '"Fewest Vaults" is a whole number, or all.'),
+  questions: wholeNumberOf(questions, MAX_QUESTIONS, FIELD_RULES.questions),
+  quorum: quorum === 'all' ? undefined : wholeNumberOf(quorum, MAX_QUORUM, FIELD_RULES.quorum),
 });
 const sourceOf = ({ sql }: Pick<SqlQuestion, 'sql'>): SqlSource => ({ text: sql, name: 'The statement' });
 
@@ -125,7 +124,7 @@ export const rowColumns = (sources: SqlSources, input: unknown): Promise<string[
  */
 export const quoteOf = async (sources: SqlSources, input: unknown): Promise<ReturnType<SqlApi['quote']>> => {
   const { session, fitter } = sources;
-  const question = request(SqlForm, input);
+  const question = typedInput(SqlForm, input);
   try {
     if (question.fit) {
       // Columns can be chosen only from a valid statement, so its refusal comes first.
@@ -158,7 +157,7 @@ export class Askings {
   }
 
   begin(input: unknown): Asking {
-    const { id, maxFee, ...question } = request(PaidForm, input);
+    const { id, maxFee, ...question } = typedInput(PaidForm, input);
     if (!this.#byId.has(id)) {
       const options = { ...optionsOf(question), maxFee };
       this.#forgetOldAnswers();

@@ -4,7 +4,6 @@ import { budgetName } from '@scs/protocol/governance';
 import { noteOf, textsOf, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/core';
 import {
-  answerCsv,
   boundLines,
   briefNotesOf,
   briefText,
@@ -21,6 +20,7 @@ import {
   percentOfEpoch,
   showsClipped,
   sqlTypeOf,
+  tableCsv,
   taskNotes,
   textsIn,
   typeName,
@@ -33,7 +33,7 @@ import {
 } from '@scs/client/sql';
 import type { AnswerTable, AnswerView, ColumnView, JoinStarterView, SqlEstimate, TableView, Unit } from '../api-sql.ts';
 import { lossView, priceText } from '../cost-view.ts';
-import { answerRowsOf } from './answer-rows.ts';
+import { answerRowsOf, listedRows } from './answer-rows.ts';
 
 const CURRENCIES = [
   ['$', /\b(dollars?|USD)\b/i],
@@ -83,7 +83,7 @@ export const tableView = ({ table, vaults, rules }: ShownTable, quoted: (name: s
     })),
     ...table.columns.map((column) => columnView(column, quoted)),
   ],
-  vaults: vaults?.map(({ vault, period }) => ({ vault, period: period && `${period.first} to ${period.last}` })),
+  vaults: vaults?.map(({ vault, period }) => ({ vault, period })),
   rules,
 });
 
@@ -163,12 +163,14 @@ export const notesView = (
  * Splits the notes on an answer's Tasks into `costs`, which the page folds away, and `origin`,
  * which stays visible. A reader must always see that an answer is old or provisional.
  */
-export const originOf = (answer: PrintableAnswer, now: Date): Pick<AnswerView, 'origin' | 'costs'> => {
+export const originOf = (answer: PrintableAnswer, now: Date): Pick<AnswerView, 'origin' | 'provisional' | 'costs'> => {
   const notes = taskNotes(answer, now, 'console');
   const costs = textsOf(notes.filter(({ code }) => code === 'task-cost'));
   const [oldest] = answer.tasks.flatMap((task) => (task.stored ? task.createdAt.toISOString() : [])).toSorted();
   const stored = oldest ? [`This uses a stored result of ${oldest.slice(0, 16).replace('T', ' ')} UTC.`] : [];
-  return { origin: [...stored, ...textsOf(notes.filter(({ code }) => code !== 'task-cost'))], costs };
+  const provisional = notes.find(({ code }) => code === 'provisional-result');
+  const lasting = notes.filter((note) => note.code !== 'task-cost' && note !== provisional);
+  return { origin: [...stored, ...textsOf(lasting)], provisional: provisional?.text, costs };
 };
 
 /**
@@ -209,7 +211,7 @@ const answerTableView = (
   return {
     title: table.title,
     sql: table.sql,
-    csv: answerCsv({ ...answer, tables: [table] }),
+    csv: answer.files?.csv() ?? tableCsv(table, answer.trial, listedRows(table)),
     columns: result.columns.map((column) => ({
       name: column.name,
       type: typeName(column),

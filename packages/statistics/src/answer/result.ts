@@ -29,7 +29,7 @@ import type { DerivableAnswer } from './estimate/roll-up.ts';
 import { statedBounds, type StatedBound } from './clipping/bounds.ts';
 import { rowNames, textToRerun, type Evaluation } from './intervals/simulation.ts';
 import { clippingReport, type ClippingReport } from './clipping/report.ts';
-import { rowGroups } from './row-groups.ts';
+import { isTotalOver, rowGroups } from './row-groups.ts';
 import type { EstimatedAggregate } from './sums.ts';
 import { coarseBinsOf, type CoarseBins } from './intervals/coarse-bins.ts';
 
@@ -54,6 +54,8 @@ export interface ResultColumn {
 export interface ResultValue extends ShownValue {
   /** The number with each person counted only up to the bound, and no loss added back. */
   readonly clipped?: ShownValue | undefined;
+  /** Set on a NULL that stands for all values of its key, as in a total of ROLLUP. */
+  readonly isTotal?: boolean;
   /** Only a trial knows the truth. */
   readonly trial?: TrialFacts;
 }
@@ -202,6 +204,9 @@ const hidesGroups = ({ blocks }: PrintableStatement, columns: readonly ResultCol
   return hasLabel && blocks.some(({ keyCount }) => keyCount > shownKeys.size);
 };
 
+const markedAsTotal = (value: ResultValue, { direct, key }: PrintableColumn, group: string | undefined): ResultValue =>
+  value.text === null && direct && key && group && isTotalOver(group, key.index) ? { ...value, isTotal: true } : value;
+
 interface EstimatedResult {
   readonly result: StatementResult;
   readonly evaluation: Evaluation;
@@ -247,12 +252,16 @@ const estimatedResult = (
   const ranking = hasNoise ? rankingOf(evaluation, hidden) : undefined;
   const allCells = [...evaluation.cells.values()].flat().filter(({ isPooled }) => !isPooled);
   const suppressed = new Set(allCells.filter(({ values }) => !values).map(({ keys, oneOf }) => oneOf ?? keys));
+  const groups = hidesGroups(statement, columns) ? rowGroups(evaluation) : undefined;
   const result: StatementResult = {
     columns,
     rows: rowsWithIntervals(evaluation, columns, ranking, hidden, hasNoise).map((row, at) =>
-      faintRows.has(at) ? row.map((value, i) => markedAsFaint(value, evaluation.columns[i]!)) : row,
+      row.map((value, i) => {
+        const column = evaluation.columns[i]!;
+        return markedAsTotal(faintRows.has(at) ? markedAsFaint(value, column) : value, column, groups?.[at]);
+      }),
     ),
-    ...(hidesGroups(statement, columns) && { groups: rowGroups(evaluation) }),
+    ...(groups && { groups }),
     cells: allCells.filter(({ values }) => values).length + suppressed.size,
     suppressed: [...suppressed].map((keys) => keys.filter((key) => key !== undefined)),
     scaledDown: mostPeople(answers.map(({ scaledDown }) => scaledDown)),

@@ -60,3 +60,6 @@ export const rowGroups = ({ statement, cells, postgres, shown }: Evaluation): st
     throw error;
   }
 };
+
+/** A group's name lists each key, and after it 1 if the row's grouping set leaves that key out. */
+export const isTotalOver = (group: string, key: number): boolean => (JSON.parse(group) as unknown[])[2 * key + 1] === 1;

@@ -149,10 +149,10 @@ const sectionsOf = (table: PrintableTable, trial: PrintableTrial | undefined): S
   return sections;
 };
 
-const tableCsv = (table: PrintableTable, trial: PrintableTrial | undefined): string => {
+export const tableCsv = (table: PrintableTable, trial: PrintableTrial | undefined, rows = shownRows(table)): string => {
   const sections = sectionsOf(table, trial);
   const header = sections.flatMap(({ heads }) => heads.map(textField)).join(',');
-  const lines = shownRows(table).map((row) => sections.flatMap(({ fieldsOf }) => fieldsOf(row)).join(','));
+  const lines = rows.map((row) => sections.flatMap(({ fieldsOf }) => fieldsOf(row)).join(','));
   return [header, ...lines].join('\n');
 };
 

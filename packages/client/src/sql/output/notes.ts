@@ -329,11 +329,11 @@ export const taskNote = (printable: PrintableTask, now: Date, tool: Tool = 'comm
   const { task, stored, privacyLoss, price } = printable;
   if (stored) {
     const age = ageText(ageSeconds(printable, now));
-    const hint = messageIn(tool, perTool({ console: '' }, ifSettable(msg`; ${mention('fresh')} asks again`)));
-    return noteOf(
-      'task-cost',
-      `Stored result of task/${task}, ${age} old, from ${coveredText(printable)}. It cost nothing${hint}.`,
-    );
+    // A page shows a stored answer again after a restart, to the very user who paid for it.
+    const paid = price === undefined ? 'Showing it again is free' : `It cost ${price} SYM then, and nothing this time`;
+    const free = msg`It cost nothing${ifSettable(msg`; ${mention('fresh')} asks again`)}`;
+    const cost = messageIn(tool, perTool({ console: paid }, free));
+    return noteOf('task-cost', `Stored result of task/${task}, ${age} old, from ${coveredText(printable)}. ${cost}.`);
   }
   const parts = [deedText(printable)];
   if (price !== undefined) parts.push(`${price} SYM`);
