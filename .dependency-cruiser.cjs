@@ -141,7 +141,7 @@ module.exports = {
       from: { path: '^(packages/[^/]+|[^/]+)/' },
       to: {
         path: `^(protocol|${libraries})/src/`,
-        pathNot: '^$1/|/testing/|/(index|protocol-version|core/message)\\.ts$|/gen/release-10-rules\\.js$',
+        pathNot: '^$1/|/testing/|/(index|escapes|protocol-version|core/message)\\.ts$|/gen/release-10-rules\\.js$',
       },
     },
     ...phases.slice(0, -1).map((phase, i) => ({

@@ -2339,7 +2339,7 @@ spec:
                   maximum: 9007199254740991
                   format: int64
                 state:
-                  description: Where it stands; Unknown once its agent has stopped.
+                  description: Where it stands; Unknown once its agent has stopped, or keeps failing at it.
                   type: string
                   enum:
                     - Provisioning

@@ -1368,6 +1368,15 @@ topics:
           agent runs again. An agent that is killed can't write that, so the console and the plugin also report it when
           the Vault's heartbeat is over three minutes old by your computer's clock.
         fix: Look at the Deployment `scs-agent`.
+      ReconcileFailing:
+        cause: |-
+          An agent, a master or a signer fails at one object again and again, so that its status may be out of date.
+          After two minutes a Vault's state is `Unknown` with this reason, if the API server takes that. After ten, the
+          alert of this name fires.
+        fix: |-
+          Find "reconcile failed" in the log of the alert's pod. The line has the object's `key`, and the error. Repair
+          what it names, such as a right that was taken away or a webhook that refuses. The program tries again each
+          minute. If the API server calls a status invalid, upgrade the CRDs to the program's release, or report a bug.
       JournalDeclaredLost:
         cause: |-
           `spec.journal.lost` has revoked every consent and spent every budget of this Vault, for good. It still serves
@@ -1477,6 +1486,11 @@ topics:
       Checking:
         cause: Condition `EnclavesAccepted` is Unknown, because no pod of the Vault has attested yet.
         fix: Wait five minutes. If it stays, see the conditions `Ready` and `EnclavesStart`.
+      StartReportOverdue:
+        cause: |-
+          Condition `EnclavesAccepted` is Unknown, because a warm pod has missed three start reports, or no master has
+          given the policy to judge them by. The message says which.
+        fix: For a silent pod, read `kubectl describe pod`, and delete it. Otherwise see the condition `Ready`.
       SandboxFailed:
         cause: The node does not start an enclave's confidential guest. The message has the kubelet's words.
         fix: Give the node [all that it needs](operate/hardware.md#where-enclaves-run). Kata's own log is in the node's journal.

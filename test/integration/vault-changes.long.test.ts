@@ -1,5 +1,5 @@
 /** C5, B8: an owner changes a running Vault in a cluster that refuses some of its objects. */
-import { writeFile } from 'node:fs/promises';
+import { mkdir, utimes, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Vault } from '@scs/protocol/resources';
@@ -27,6 +27,7 @@ const aRunningVault = async () => {
   await Promise.all([0, 1, 2].map((master) => group.startMaster(master)));
   const cluster = group.admin;
   await cluster.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
+  await mkdir(join(folder, 'import/consents'), { recursive: true });
   let program: Awaited<ReturnType<typeof startVault>> | undefined;
   const agent = agentOf(group, () => program?.listen);
   /**
@@ -56,6 +57,7 @@ const aRunningVault = async () => {
     await writeVolume(join(folder, 'secret'), Object.fromEntries(entries.map(([name, value]) => [name, atob(value)])));
     program = await startVault(group, folder, dirname(await httpfsExtension()), {
       SCS_DATA_KEY: join(folder, 'secret/key'),
+      SCS_IMPORT: join(folder, 'import'),
     });
   };
   const plugin = async (verb: string) => {
@@ -75,7 +77,16 @@ const aRunningVault = async () => {
       { apiVersion: `${apiGroup}/v1`, kind, metadata: { name: 'house' }, ...body },
       { kind: { group: apiGroup, version: 'v1', plural, kind, namespaced: false } },
     );
-  return { cluster, declare, expectSaid, restart, plugin, administer, summary: () => program!.command('summary') };
+  /** Puts a file of consents on the import volume, and has the Vault read its sources. */
+  const deliver = async (name: string, rows: string) => {
+    const file = join(folder, 'import/consents', name);
+    await writeFile(file, rows);
+    const anHourAgo = new Date(Date.now() - 3_600_000);
+    await utimes(file, anHourAgo, anHourAgo);
+    await program!.command('sources').catch(String);
+  };
+  const summary = () => program!.command('summary');
+  return { cluster, declare, expectSaid, restart, plugin, administer, deliver, summary };
 };
 type RunningVault = Awaited<ReturnType<typeof aRunningVault>>;
 
@@ -176,4 +187,26 @@ test('a Vault grows, survives the loss of its Secret, and is Ready only under it
   await expectClaimsGrow(vault);
   await expectKeyRecovered(vault);
   await expectRulesHold(vault);
+}, 600_000);
+
+test("a file's name and its headings reach the status, whatever characters they have", async () => {
+  const { cluster, declare, expectSaid, restart, deliver } = await aRunningVault();
+  const consents = { subject: 'who', state: 'state', time: ['time'], usages: [{ usage: 'marketing' }] };
+  const source = { name: 'crm', format: 'csv', path: 'consents/', schedule: { cron: '* * * * *' }, consents };
+  const change = { sources: [source], importVolumeClaim: 'exports' };
+  const shown = async () => {
+    await declare(change);
+    return (await cluster.get<Vault & KubeObject>({ kind: kinds.scpKind('Vault'), namespace, name: 'orders' }))!.status;
+  };
+  await declare(change);
+  await restart();
+
+  // U+0092 is Windows' apostrophe after a wrong conversion.
+  await deliver('Men\u0092s.csv', 'who,state,time\nann,granted,2026-01-01T00:00:00Z\n');
+  const delivered = { state: 'Current', lastDelivery: { what: expect.stringContaining('Men\u0092s.csv') } };
+  await expect.poll(shown, PATIENCE).toMatchObject({ state: 'Ready', sources: [delivered] });
+
+  await deliver('b.csv', 'customer\u0092s id,heading\nbob,revoked\n');
+  await expectSaid(change, 'Ready', /^SourceFailed/);
+  expect(await shown()).toMatchObject({ state: 'Degraded', sources: [{ state: 'Failed' }] });
 }, 600_000);

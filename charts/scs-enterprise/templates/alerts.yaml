@@ -42,6 +42,13 @@ spec:
           annotations:
             summary: A part of a Vault's manifest has no effect, or its enclaves don't start or would be refused. The label reason says why.
             runbook_url: "{{ $runbook }}#vaultblocked"
+        - alert: ReconcileFailing
+          expr: scs_reconcile_failing_seconds{ {{- $here }},queue="agent"} > 300
+          for: 5m
+          labels: { severity: warning }
+          annotations:
+            summary: The agent keeps failing at a Vault or a slice, whose status may be out of date. Its log says why.
+            runbook_url: "{{ $runbook }}#reconcilefailing"
         - alert: CollateralExpiring
           expr: scs_collateral_expiry_timestamp_seconds{ {{- $here }}} - time() < 7 * 86400
           for: 15m

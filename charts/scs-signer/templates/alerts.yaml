@@ -32,6 +32,13 @@ spec:
           annotations:
             summary: A scheduled report is stalled or over an hour late, or the signer is down. The label task names the report.
             runbook_url: "{{ $runbook }}#reportlate"
+        - alert: ReconcileFailing
+          expr: scs_reconcile_failing_seconds{ {{- $here }},queue="signer"} > 300
+          for: 5m
+          labels: { severity: warning }
+          annotations:
+            summary: The signer keeps failing at a Task, whose status may be out of date. Its log says why.
+            runbook_url: "{{ $runbook }}#reconcilefailing"
 {{- end }}
 {{- if and .Values.networkPolicy.enabled .Values.networkPolicy.metricsFrom }}
 ---

@@ -43,6 +43,13 @@ spec:
           annotations:
             summary: The masters admit no Task from a submitter's namespace. The labels name it and the cause.
             runbook_url: "{{ $runbook }}#namespacenotserved"
+        - alert: ReconcileFailing
+          expr: scs_reconcile_failing_seconds{queue="projection"} > 300
+          for: 5m
+          labels: { severity: warning }
+          annotations:
+            summary: A master keeps failing to write an object, whose status may be out of date. Its log says why.
+            runbook_url: "{{ $runbook }}#reconcilefailing"
         - alert: MasterAway
           expr: count by (namespace) (scs_log_height) < {{ $seats }} or absent(scs_log_height)
           for: 5m

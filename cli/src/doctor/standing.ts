@@ -113,7 +113,9 @@ export const vaultStanding = ({ metadata, status }: ShownVault, now: number): He
   // EnclavesAccepted is Unknown while a guest boots, which is no fault.
   const refused = conditions.find((condition) => condition.type === 'EnclavesAccepted' && condition.status === 'False');
   const failing = healthConditions.find((condition) => condition.status !== 'True') ?? refused;
-  const ownerAction = conditions.find(({ type }) => OWNER_CONDITIONS.includes(type));
+  const ownerAction = conditions.find(
+    ({ type, reason }) => OWNER_CONDITIONS.includes(type) || reason === 'StartReportOverdue',
+  );
 
   const name = `${metadata.namespace}/${metadata.name}`;
   const shown = failing ?? ownerAction ?? healthConditions[0];

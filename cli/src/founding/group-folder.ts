@@ -49,7 +49,8 @@ export const namespaceObject = (name: string): object => ({
   kind: 'Namespace',
   metadata: { name, labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } },
 });
-export const manifestText = (objects: readonly object[]): string => `${objects.map(printYaml).join('\n---\n')}\n`;
+export const manifestText = (objects: readonly object[]): string =>
+  `${objects.map((object) => printYaml(object)).join('\n---\n')}\n`;
 
 export class GroupFolder {
   readonly path: string;

@@ -1,8 +1,8 @@
 /** Finds the settings of a check's pod: those of the installed agent, or else the chart's defaults. */
 import { readFile } from 'node:fs/promises';
-import { stringify } from 'yaml';
 import { checkPod, readConfig, type AgentConfig } from '@scs/operator/check-pod';
 import { guestAnnotations, isPeerPod, PEER_POD_ANNOTATIONS } from '@scs/runtime';
+import { printYaml } from '@scs/client/core';
 import { refusal } from '../hardware/agent-policy.ts';
 import { imagesByContainer } from '../hardware/guest-pod.ts';
 import { readInitdata } from '../hardware/initdata.ts';
@@ -60,5 +60,5 @@ export const settingsFromFile = async (
 export const checkPodYaml = async (initdata: string, runtimeClass: string, memoryGib: number): Promise<string> => {
   const { config } = await settingsFromFile(initdata, runtimeClass);
   const pod = checkPod({ name: 'scs-check', config, node: undefined, vault: undefined, memoryGib });
-  return stringify(pod, { aliasDuplicateObjects: false }).trimEnd();
+  return printYaml(pod);
 };

@@ -6,7 +6,9 @@ const MAX_HEARTBEAT_AGE_MS = 180_000;
 
 /** Returns the status with the state `Unknown` if its heartbeat is stale. */
 export const currentVaultStatus = (status: VaultStatus, now: number): VaultStatus => {
-  const { lastHeartbeatTime, conditions = [] } = status;
+  const { state, lastHeartbeatTime, conditions = [] } = status;
+  // The agent has said why it renews no heartbeat.
+  if (state === 'Unknown') return status;
   if (lastHeartbeatTime === undefined || now - Date.parse(lastHeartbeatTime) <= MAX_HEARTBEAT_AGE_MS) return status;
   const ready = {
     type: 'Ready',

@@ -14,7 +14,7 @@ import { informerMetrics, queueMetrics } from '../kube/metrics.ts';
 import type { Pod } from '../kube/objects.ts';
 import { probe, type Check } from '../kube/probe.ts';
 import { createWorkQueue, type WorkQueue } from '../kube/work-queue.ts';
-import { markVaultsUnknown } from './vaults/agent-stopped.ts';
+import { markVaultsUnknown } from './vaults/unknown-status.ts';
 import { CollateralKeeper } from './collateral.ts';
 import { readConfig } from './config.ts';
 import { waitForMembership } from './membership.ts';

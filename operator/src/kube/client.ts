@@ -6,7 +6,7 @@ import { type ObjectRef, type ResourceKind, collectionPath, kindOf, objectPath, 
 import type { KubeObject } from './objects.ts';
 import { type HttpRequest, type Transport, createTransport } from './transport.ts';
 import { type WatchEvent, type WatchOptions, watchEvents } from './watch.ts';
-import { type TransformOption, type ListBounds, type ObjectSelection, asObject, listAll } from './wire.ts';
+import { type TransformOption, type ListBounds, type ObjectSelection, asObject, bodyOf, listAll } from './wire.ts';
 
 export interface ApiCallOptions {
   readonly signal?: AbortSignal;
@@ -156,15 +156,15 @@ class ObjectWriter {
       method: 'PATCH',
       path,
       query: { ...this.#query(call), force: String(call?.force ?? true) },
-      contentType: 'application/apply-patch+yaml', // JSON is valid YAML.
-      body: JSON.stringify(object),
+      contentType: 'application/apply-patch+yaml',
+      body: bodyOf(object),
     };
     return asObject<T>(await this.#send(request, call));
   }
 
   async create<T extends KubeObject>(object: T, call?: WriteOptions): Promise<T> {
     const path = collectionPath(call?.kind ?? kindOf(object), object.metadata.namespace);
-    const request: HttpRequest = { method: 'POST', path, query: this.#query(call), body: JSON.stringify(object) };
+    const request: HttpRequest = { method: 'POST', path, query: this.#query(call), body: bodyOf(object) };
     return asObject<T>(await this.#send(request, call, { idempotent: false }));
   }
 
@@ -172,7 +172,7 @@ class ObjectWriter {
     if (object.metadata.resourceVersion === undefined)
       throw new TypeError('replace needs the resourceVersion that it builds on');
     const path = pathOf(object, call, subresource);
-    const request: HttpRequest = { method: 'PUT', path, query: this.#query(call), body: JSON.stringify(object) };
+    const request: HttpRequest = { method: 'PUT', path, query: this.#query(call), body: bodyOf(object) };
     return asObject<T>(await this.#send(request, call, { idempotent: false }));
   }
 

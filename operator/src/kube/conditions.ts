@@ -14,6 +14,15 @@ export type NewCondition = Omit<Condition, 'lastTransitionTime'>;
 /** Formats a time as RFC 3339 in whole seconds, as metav1.Time requires. */
 export const rfc3339 = (ms: number): string => new Date(ms).toISOString().replace(/\.\d{3}Z$/, 'Z');
 
+/** A longer message would make the API server refuse the whole status. */
+const MAX_MESSAGE_LENGTH = 2048;
+
+const stamped = (condition: NewCondition, lastTransitionTime: string): Condition => {
+  const { message } = condition;
+  const fitted = message.length > MAX_MESSAGE_LENGTH ? `${message.slice(0, MAX_MESSAGE_LENGTH - 3)}...` : message;
+  return { ...condition, message: fitted, lastTransitionTime };
+};
+
 export const findCondition = (list: readonly Condition[] | undefined, type: string): Condition | undefined =>
   list?.find((c) => c.type === type);
 
@@ -29,7 +38,7 @@ export function setCondition(
   const before = findCondition(list, condition.type);
   const lastTransitionTime = before?.status === condition.status ? before.lastTransitionTime : rfc3339(now);
   const others = (list ?? []).filter((c) => c.type !== condition.type);
-  return [...others, { ...condition, lastTransitionTime }].toSorted((a, b) => (a.type < b.type ? -1 : 1));
+  return [...others, stamped(condition, lastTransitionTime)].toSorted((a, b) => (a.type < b.type ? -1 : 1));
 }
 
 /** Helm, Flux and Argo CD read these conditions as success, progress and failure. */
@@ -51,5 +60,5 @@ export const withTransitionTimes = (
 ): Condition[] =>
   conditions.map((condition) => {
     const unchanged = before?.find(({ type, status }) => type === condition.type && status === condition.status);
-    return { ...condition, lastTransitionTime: unchanged?.lastTransitionTime ?? rfc3339(now) };
+    return stamped(condition, unchanged?.lastTransitionTime ?? rfc3339(now));
   });

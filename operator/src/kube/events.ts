@@ -184,12 +184,14 @@ function eventFor(
   { controller, instance }: EventRecorderOptions,
 ): KubeEvent {
   const { name, namespace, uid, resourceVersion } = regarding.metadata;
+  // A cut may leave a dot or a dash at the end, which no name may have before a dot.
+  const prefix = name.slice(0, 200).replace(/[.-]+$/, '');
   return {
     apiVersion: apiVersionOf(eventKind),
     kind: eventKind.kind,
     // Events about cluster-scoped objects go into `default`.
     metadata: {
-      name: `${name.slice(0, 200)}.${once ? 'once' : now.toString(16)}.${key}`,
+      name: `${prefix}.${once ? 'once' : now.toString(16)}.${key}`,
       namespace: namespace ?? 'default',
     },
     eventTime: microTime(now),

@@ -35,7 +35,11 @@ export function queueMetrics(registry: Registry, queue: string): QueueObserver {
     durationBuckets,
   );
   const refused = counter('scs_queue_refused_total', 'Keys refused by a full queue.', ['queue']);
+  const failing = gauge('scs_reconcile_failing_seconds', 'Longest time for which a key has failed each try.', [
+    'queue',
+  ]);
   return {
+    failingFor: (ms) => failing.set({ queue }, ms / 1000),
     depth: (keys) => depth.set({ queue }, keys),
     finished: (outcome, tookMs) => took.observe({ queue, outcome }, tookMs / 1000),
     refused: () => refused.inc({ queue }),

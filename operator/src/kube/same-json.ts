@@ -1,7 +1,9 @@
-/** Compares values as JSON, ignoring key order and undefined fields. */
 import { isDeepStrictEqual } from 'node:util';
+import { bodyOf } from './wire.ts';
 
-/** Round-trips a value through JSON, which drops undefined fields. */
-const plain = (value: unknown): unknown => JSON.parse(JSON.stringify(value ?? null)) as unknown;
-/** `found` must already be parsed JSON. */
-export const sameJson = (found: unknown, wanted: unknown): boolean => isDeepStrictEqual(found ?? null, plain(wanted));
+/**
+ * Whether `found`, which is parsed JSON, is what a write of `wanted` would store. Key order and
+ * undefined fields don't count.
+ */
+export const sameJson = (found: unknown, wanted: unknown): boolean =>
+  isDeepStrictEqual(found ?? null, JSON.parse(bodyOf(wanted ?? null)));

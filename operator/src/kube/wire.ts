@@ -1,3 +1,4 @@
+import { escapeForYaml } from '@scs/runtime/escapes';
 import { ApiError, isApiError, isRecord } from './errors.ts';
 import { type ResourceKind, apiVersionOf } from './kinds.ts';
 import type { KubeObject } from './objects.ts';
@@ -32,6 +33,18 @@ export function asObject<T extends KubeObject>(value: unknown): T {
   if (hasName<T>(value)) return value;
   throw new ApiError('Malformed', 200, 'the API server answered with something that is not an object');
 }
+
+/** JSON escapes only those surrogates that stand alone. An escaped backslash must not pass for the start of one. */
+const BACKSLASH_OR_LONE_SURROGATE = /\\\\|\\ud[89a-f]../g;
+
+/**
+ * Encodes the body of a write, so that no text in it makes the API server refuse or change it. The
+ * server reads an apply as YAML. Half a character, as a cut leaves it, becomes U+FFFD.
+ */
+export const bodyOf = (object: unknown): string =>
+  escapeForYaml(JSON.stringify(object)).replaceAll(BACKSLASH_OR_LONE_SURROGATE, (found) =>
+    found === '\\\\' ? found : '\ufffd',
+  );
 
 interface Page {
   readonly items: readonly unknown[];

@@ -15,6 +15,7 @@ function aQueue(
   const clock = fakeClock();
   const logger = memoryLogger();
   const refused: number[] = [];
+  const failingMs: number[] = [];
   const queue = createWorkQueue<string>({
     reconcile,
     concurrency,
@@ -23,9 +24,14 @@ function aQueue(
     clock,
     random: () => 1,
     logger,
-    observer: { depth: () => {}, finished: () => {}, refused: () => refused.push(1) },
+    observer: {
+      depth: () => {},
+      finished: () => {},
+      refused: () => refused.push(1),
+      failingFor: (ms) => failingMs.push(ms),
+    },
   });
-  return { clock, logger, queue, refused };
+  return { clock, logger, queue, refused, failingMs };
 }
 
 /** A reconcile that waits until it is let go. */
@@ -245,4 +251,25 @@ test("a group's backlog holds up no other group", async () => {
   for (const key of ['a1', 'a2', 'b1', 'b2']) queue.add(key);
   await letGo('b1');
   expect([started, queue.depth()]).toEqual([['a1', 'b1', 'b2'], 1]);
+});
+
+test('the observer hears how long a key keeps failing, whatever the other keys do', async () => {
+  const broken = new Set(['old', 'new']);
+  const { clock, queue, failingMs } = aQueue(async (key) => {
+    if (broken.has(key)) throw new Error('broken');
+  });
+  const failingAfter = async (key: string): Promise<number | undefined> => {
+    queue.add(key);
+    await settle();
+    await clock.advance(8000);
+    await settle();
+    return failingMs.at(-1);
+  };
+  await failingAfter('old');
+  await failingAfter('new');
+  expect(await failingAfter('fine')).toBeGreaterThan(16_000);
+  broken.delete('old');
+  expect(await failingAfter('old')).toBeLessThanOrEqual(24_000);
+  broken.clear();
+  expect(await failingAfter('new')).toBe(0);
 });

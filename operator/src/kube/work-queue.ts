@@ -38,6 +38,8 @@ export interface QueueObserver {
   depth(keys: number): void;
   finished(outcome: 'done' | 'requeued' | 'failed', tookMs: number): void;
   refused(): void;
+  /** The longest time for which a key has failed at each try, or 0. */
+  failingFor(ms: number): void;
 }
 
 export interface WorkQueue<K extends string> {
@@ -66,7 +68,7 @@ interface Run {
 
 const DEFAULT_MAX_DEPTH = 100_000;
 const DEFAULT_BACKOFF: Backoff = { baseMs: 200, capMs: 60_000 };
-const silent: QueueObserver = { depth: () => {}, finished: () => {}, refused: () => {} };
+const silent: QueueObserver = { depth: () => {}, finished: () => {}, refused: () => {}, failingFor: () => {} };
 
 /**
  * Creates a deduplicating queue that never runs the same key concurrently. A key that is added
@@ -90,7 +92,8 @@ class DeduplicatingQueue<K extends string> implements WorkQueue<K> {
   readonly #groups = new Map<string | undefined, Group<K>>();
   readonly #running = new Map<K, Run>();
   readonly #delayed = new Map<K, { readonly dueAt: number; readonly cancel: AbortController }>();
-  readonly #failuresInARow = new Map<K, number>();
+  /** Keys whose last try failed, the longest failing first. `since` is on the monotonic clock. */
+  readonly #failing = new Map<K, { readonly failures: number; readonly since: number }>();
   readonly #giveUp = new AbortController();
   readonly #idleWaiters = new Set<() => void>();
   #isOpen = true;
@@ -149,6 +152,8 @@ class DeduplicatingQueue<K extends string> implements WorkQueue<K> {
     this.#isOpen = false;
     for (const { cancel } of this.#delayed.values()) cancel.abort();
     this.#delayed.clear();
+    this.#failing.clear();
+    this.#observer.failingFor(0);
     const timer = new AbortController();
     const grace = this.#clock.sleep(graceMs, timer.signal);
     await Promise.race([this.#untilIdle(), grace]);
@@ -195,7 +200,7 @@ class DeduplicatingQueue<K extends string> implements WorkQueue<K> {
     let failed = false;
     try {
       requeueAfterMs = (await this.#options.reconcile(key, this.#giveUp.signal))?.requeueAfterMs;
-      this.#failuresInARow.delete(key);
+      this.#failing.delete(key);
       const outcome = requeueAfterMs === undefined ? 'done' : 'requeued';
       this.#observer.finished(outcome, monotonic(this.#clock) - monotonicStart);
     } catch (thrown) {
@@ -204,6 +209,8 @@ class DeduplicatingQueue<K extends string> implements WorkQueue<K> {
     }
     this.#running.delete(key);
     group.running -= 1;
+    const [longest] = this.#failing.values();
+    this.#observer.failingFor(longest ? monotonic(this.#clock) - longest.since : 0);
     if (requeueAfterMs !== undefined) this.addAfter(key, requeueAfterMs);
     // A failed key always waits for its backoff.
     if (run.wasAddedAgain && !failed) this.add(key);
@@ -213,8 +220,9 @@ class DeduplicatingQueue<K extends string> implements WorkQueue<K> {
   /** Returns the key's backoff. */
   #recordFailure(key: K, thrown: unknown, tookMs: number): number {
     const { backoff = DEFAULT_BACKOFF, random = Math.random, logger } = this.#options;
-    const failures = (this.#failuresInARow.get(key) ?? 0) + 1;
-    if (this.#isOpen) this.#failuresInARow.set(key, failures);
+    const before = this.#failing.get(key);
+    const failures = (before?.failures ?? 0) + 1;
+    if (this.#isOpen) this.#failing.set(key, { failures, since: before?.since ?? monotonic(this.#clock) });
     const retryInMs = backoffMs(failures, backoff, random);
     this.#observer.finished('failed', tookMs);
     logger.warn({ key, failures, retryInMs, ...errorFields(thrown) }, 'reconcile failed; trying again');

@@ -287,7 +287,7 @@ export const VaultStatus = z.object({
   state: z
     .enum(['Provisioning', 'Importing', 'Registering', 'Ready', 'Degraded', 'Retiring', 'Retired', 'Unknown'])
     .optional()
-    .describe('Where it stands; Unknown once its agent has stopped.'),
+    .describe('Where it stands; Unknown once its agent has stopped, or keeps failing at it.'),
   lastHeartbeatTime: z
     .string()
     .max(32)

@@ -383,6 +383,7 @@ describe.each([
   ['N5: admission', () => import('./admission-tests.ts')],
   ['B4: resolve --budget', () => import('./budget-tests.ts')],
   ["T7, G7: the CRDs' schemas", () => import('../crds/schema-tests.ts')],
+  ['awkward text', () => import('../crds/awkward-text-tests.ts')],
   ['unsigned Tasks', () => import('../crds/unsigned-tests.ts')],
   ["the operator's client", () => import('./kube-client-tests.ts')],
   ["a Vault's objects", () => import('./vault-object-tests.ts')],

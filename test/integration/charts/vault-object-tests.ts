@@ -1,5 +1,5 @@
 import { DATA_VOLUME, VaultSpec, type Vault } from '@scs/protocol/resources';
-import { markVaultsUnknown } from '@scs/operator/internal/agent/vaults/agent-stopped.ts';
+import { markVaultsUnknown } from '@scs/operator/internal/agent/vaults/unknown-status.ts';
 import { aConfig } from '@scs/operator/internal/agent/testing/a-config.ts';
 import { vaultDataKey } from '@scs/operator/internal/agent/vaults/objects/vault-objects.ts';
 import { reconcileVault, type VaultContext } from '@scs/operator/internal/agent/vaults/vault-reconciler.ts';

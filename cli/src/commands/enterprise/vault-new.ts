@@ -1,5 +1,4 @@
 /** `vault new` prints the manifest of a Vault. */
-import { Document } from 'yaml';
 import { isWithoutPeople, ownerLinkOf, tryChanges, type Domain } from '@scs/protocol/catalogue';
 import { nearestName } from '@scs/protocol/core';
 import { usages, type Policy } from '@scs/protocol/governance';
@@ -7,7 +6,7 @@ import { API_VERSION, ActorReference, type KeyChange } from '@scs/protocol/resou
 import { bandSubjects } from '@scs/protocol/rules';
 import { tablesOf } from '@scs/protocol/sql';
 import { connect, findGenesis, rulesInForce, type RulesInForce } from '@scs/client/cluster';
-import { ScsError, UsageError } from '@scs/client/core';
+import { printYaml, ScsError, UsageError, yamlDocument } from '@scs/client/core';
 import { defineCommand, type Invocation } from '../../shell/command.ts';
 import { GENESIS_OPTIONS, VAULT_OPTIONS } from '../../shell/options.ts';
 import { formerAddressesOf, membersOf, type Member, type Members } from '../../governance/members.ts';
@@ -119,11 +118,11 @@ const keyChangesOf = (actors: readonly string[], members: Members): KeyChange[] 
 
 /** Returns the manifest's YAML with `spec.sizeBand`, and a comment that gives the band's size. */
 const yamlWithSizeBand = (vault: object, sizeBand: number, policy: Policy): string => {
-  const manifest = new Document(vault, { aliasDuplicateObjects: false, version: '1.1' });
+  const manifest = yamlDocument(vault);
   const band = manifest.createNode(sizeBand);
   band.comment = ` up to ${bandSubjects(policy, sizeBand)} people`;
   manifest.setIn(['spec', 'sizeBand'], band);
-  return manifest.toString({ directives: false, lineWidth: 0 }).trimEnd();
+  return printYaml(manifest, { lineWidth: 0 });
 };
 
 export const vaultNew = defineCommand({

@@ -1,10 +1,9 @@
 /** `propose`, `vote` and `proposals` manage changes that affect the whole group (rule G5). */
-import { stringify } from 'yaml';
 import { publicKeyOf, signStatement } from '@scs/protocol/core';
 import { genesisDigest, readProposal, type Proposal } from '@scs/protocol/governance';
 import { voterProblem } from '@scs/protocol/rules';
 import { connect, findGenesis, withCurrentMasters } from '@scs/client/cluster';
-import { readSeed, ScsError, UsageError } from '@scs/client/core';
+import { printYaml, readSeed, ScsError, UsageError } from '@scs/client/core';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
 import { CHANGE_OPTIONS, changeOf } from '../../governance/change.ts';
 import {
@@ -91,7 +90,7 @@ have voted yes, it applies at the end of the epoch. A change of one member's hom
     const proposal = validProposal(readProposal({ name, reason, change }));
     if (invocation.flag('dry-run')) {
       await checkFile?.();
-      return invocation.out(stringify(manifestOf(proposal)).trimEnd());
+      return invocation.out(printYaml(manifestOf(proposal)));
     }
     const castVote = invocation.text('keys') === undefined ? undefined : await voter(invocation);
     const opened = await openProposal(invocation, proposal).catch(async (error: unknown) => {

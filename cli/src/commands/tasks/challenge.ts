@@ -1,6 +1,6 @@
 /** `challenge` signs an objection to a verified result, submits it, and follows its review. */
-import { stringify } from 'yaml';
 import { taskName } from '@scs/client/cluster';
+import { printYaml } from '@scs/client/core';
 import { submitChallenge } from '../../challenge/objects.ts';
 import { defineCommand, type Options } from '../../shell/command.ts';
 import { GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts';
@@ -41,9 +41,7 @@ confirmed, you get it back with a share of the penalty. If it is unfounded, you 
       disclose: flag('disclose'),
     });
     if (flag('dry-run'))
-      invocation.out(
-        stringify(signed, { defaultStringType: 'QUOTE_DOUBLE', defaultKeyType: 'PLAIN', lineWidth: 0 }).trimEnd(),
-      );
+      invocation.out(printYaml(signed, { defaultStringType: 'QUOTE_DOUBLE', defaultKeyType: 'PLAIN', lineWidth: 0 }));
     else await submitChallenge(invocation, signed, !flag('no-wait'));
   },
 });

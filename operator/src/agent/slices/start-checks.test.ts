@@ -2,6 +2,10 @@
 import { setImmediate } from 'node:timers/promises';
 import { status } from '@grpc/grpc-js';
 import { expect, test } from 'vitest';
+import { startReportData } from '@scs/protocol/attestation';
+import { A_SLICE, AN_HOUR, onHardware } from '@scs/protocol/testing/enclaves/hardware.ts';
+import { attestSnp, testChip } from '@scs/protocol/testing/enclaves/snp-certificates.ts';
+import { MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
 import type { Pod } from '../../kube/objects.ts';
 import { diagnoseGuest } from '../guest-diagnosis.ts';
 import { StartChecks, type StartCheckContext } from './start-checks.ts';
@@ -35,9 +39,57 @@ const failing = (code: number) => () => Promise.reject(Object.assign(new Error('
 test.each<[string, StartCheckContext['attest'], string, boolean]>([
   ['a silent pod', failing(status.UNAVAILABLE), 'Checking', true],
   ['a malformed answer', () => Promise.resolve('{"fault":{"code":"no code","message":""}}'), 'Checking', true],
-  ['a report while no master answers', () => Promise.resolve('{}'), 'Checking', true],
 ])('%s gives no verdict', async (_, attest, reason, needsPod) => {
   expect(await afterOneLook(attest)).toMatchObject({ status: 'Unknown', reason, needsPod });
+});
+
+const chip = testChip('c1'.repeat(64), 1n, { bits: 1536 });
+const genesis = onHardware([chip.root], [chip.chipId]);
+const RULES = { genesis, policy: genesis.policy, member: genesis.actors.find(({ enterprise }) => enterprise)! };
+const genuine: StartCheckContext['attest'] = async (_, nonce) =>
+  JSON.stringify({ attestation: attestSnp(chip, A_SLICE, MEASUREMENT, { reportData: startReportData(nonce) }) });
+const noDevice = async () => JSON.stringify({ fault: { code: 'ReportUnavailable', message: 'No device.' } });
+
+test('a genuine report gives no verdict while no master answers', async () => {
+  expect(await afterOneLook(genuine)).toMatchObject({ status: 'Unknown', reason: 'Checking', needsPod: true });
+});
+
+const WELL = { attest: genuine, pods: [READY], hasMasters: true };
+test.each<[string, Partial<typeof WELL>, number, string]>([
+  ['goes on attesting', {}, Infinity, 'Accepted'],
+  ['is gone, as its Vault has no Tasks', { pods: [] }, Infinity, 'Accepted'],
+  ['answers no call', { attest: failing(status.UNAVAILABLE) }, 40, 'StartReportOverdue: .* no report since 20'],
+  ['is no longer ready', { pods: [aPod([])] }, 40, 'StartReportOverdue: .* no report since 20'],
+  ['attests while no master answers', { hasMasters: false }, 40, 'StartReportOverdue: .* no master'],
+  ['loses its device while no master answers', { attest: noDevice, hasMasters: false }, 10, 'ReportUnavailable'],
+])('A2: a verdict is as old as its evidence, if an accepted pod %s', async (_, change, minutes, then) => {
+  let now = AN_HOUR.from;
+  let is = WELL;
+  const checks = new StartChecks({
+    attest: (pod, nonce) => is.attest(pod, nonce),
+    rules: async () => (is.hasMasters ? RULES : undefined),
+    eventsOf: async () => [],
+    now: () => now,
+    onNews: () => {},
+  });
+  const look = async (): Promise<string> => {
+    checks.observe('shoppers', '', is.pods);
+    await setImmediate();
+    const { reason, message } = await checks.verdictOf('shoppers', [], new AbortController().signal);
+    return `${reason}: ${message}`;
+  };
+  expect(await look()).toMatch(/^Accepted/);
+  is = { ...WELL, ...change };
+  for (let passed = 10; passed <= 50; passed += 10) {
+    now += 10 * 60_000;
+    expect(await look()).toMatch(new RegExp(passed < minutes ? '^Accepted' : `^${then}`));
+  }
+  // The pod's end brings no old verdict back, and a new report does.
+  is = { ...is, pods: [] };
+  expect(await look()).toMatch(new RegExp(`^${then}`));
+  is = WELL;
+  now += 60_000;
+  expect(await look()).toMatch(/^Accepted/);
 });
 
 const verdictFor = (reason: string): Verdict => ({

@@ -6,6 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { StartReport, type Attestation } from '@scs/protocol/attestation';
 import { errorCode } from '@scs/runtime';
+import { rfc3339 } from '../../kube/conditions.ts';
 import type { Pod } from '../../kube/objects.ts';
 import { awaitsSandbox, diagnoseGuest, type PodEvent } from '../guest-diagnosis.ts';
 import { isReady } from '../pod-diagnosis.ts';
@@ -14,6 +15,7 @@ import {
   judgeStartReport,
   onNode,
   overallVerdict,
+  withoutAttestation,
   type MastersRules,
   type Verdict,
 } from './start-verdict.ts';
@@ -35,6 +37,8 @@ export interface StartCheckContext {
 const RETRY_MS = 30_000;
 /** An accepted pod attests again after this time, because it can lose its collateral or its device. */
 const CONFIRM_MS = 10 * 60_000;
+/** A living pod has missed three reports by then, and its last verdict no longer counts. */
+const OVERDUE_MS = 3.5 * CONFIRM_MS;
 /** Firmware and collateral change, so a Vault without Tasks gets a new pod after this time. */
 const FRESH_FOR_MS = 24 * 3_600_000;
 /** If no new pod has come by then, the old verdict says nothing. */
@@ -48,9 +52,22 @@ interface Outcome {
   readonly attested?: { readonly report: StartReport; readonly nonce: string };
   /** A report is judged again whenever the status is, because a vote may have changed the policy. */
   verdict: Verdict;
+  /** The time of the report behind `verdict`. It is older than `at` while no master gives the policy. */
+  evidenceAt: number;
+  /** When the pod was last seen to exist. */
+  seenAt: number;
 }
 
-const isSettled = ({ verdict }: Outcome): boolean => verdict.status === 'True';
+const currentVerdict = ({ at, attested, verdict, evidenceAt, seenAt }: Outcome): Verdict => {
+  if (!attested || seenAt - evidenceAt < OVERDUE_MS) return verdict;
+  const message =
+    seenAt - at < OVERDUE_MS
+      ? 'The pod attests, but no master gives the policy to judge its reports by.'
+      : `The pod has given no report since ${rfc3339(at)}.`;
+  return { status: 'Unknown', reason: 'StartReportOverdue', message };
+};
+
+const isSettled = (outcome: Outcome): boolean => currentVerdict(outcome).status === 'True';
 
 export class StartChecks {
   readonly #context: StartCheckContext;
@@ -87,6 +104,7 @@ export class StartChecks {
       for (const name of gone) outcomes.delete(name);
       this.#context.onNews(vault);
     }
+    for (const [name, outcome] of outcomes) if (names.has(name)) outcome.seenAt = this.#context.now();
 
     const isChecking = living.some(({ metadata }) => {
       const known = outcomes.get(metadata.name);
@@ -104,10 +122,11 @@ export class StartChecks {
     const outcomes = [...this.#outcomesOf(vault).values()].filter(({ at }) => now - at < VALID_FOR_MS);
     for (const outcome of outcomes) {
       const { attested } = outcome;
-      if (rules && attested)
-        outcome.verdict = judgeStartReport(attested.report, attested.nonce, { ...rules, measurements }, now);
+      if (!rules || !attested) continue;
+      outcome.verdict = judgeStartReport(attested.report, attested.nonce, { ...rules, measurements }, now);
+      outcome.evidenceAt = outcome.at;
     }
-    return overallVerdict(outcomes.map(({ node, verdict }) => onNode(node, verdict)));
+    return overallVerdict(outcomes.map((outcome) => onNode(outcome.node, currentVerdict(outcome))));
   }
 
   forget(vault: string): void {
@@ -140,9 +159,12 @@ export class StartChecks {
     try {
       const report = StartReport.parse(JSON.parse(await this.#context.attest(pod, nonce)));
       if (template !== this.#templates.get(vault)) return;
-      if (report.attestation) this.#context.onAttestation?.(report.attestation);
+      const attested = { report, nonce };
+      if (!report.attestation) return this.#record(vault, pod, withoutAttestation(report), attested);
+      this.#context.onAttestation?.(report.attestation);
       // The last verdict stands until the next, so that the condition does not flicker.
-      this.#record(vault, pod, known?.attested ? known.verdict : UNJUDGED, { report, nonce });
+      if (known?.attested) this.#record(vault, pod, known.verdict, attested, known.evidenceAt);
+      else this.#record(vault, pod, UNJUDGED, attested);
     } catch (error) {
       const silent = checking(`The pod is ready, and has given its agent no report (${errorCode(error)}).`);
       if (!known?.attested) this.#record(vault, pod, silent);
@@ -155,11 +177,12 @@ export class StartChecks {
     void work().finally(() => this.#busy.delete(name));
   }
 
-  #record(vault: string, pod: Pod, verdict: Verdict, attested?: Outcome['attested']): void {
+  #record(vault: string, pod: Pod, verdict: Verdict, attested?: Outcome['attested'], evidenceAt?: number): void {
     const outcomes = this.#outcomesOf(vault);
     const before = outcomes.get(pod.metadata.name);
     const at = this.#context.now();
-    outcomes.set(pod.metadata.name, { node: pod.spec?.nodeName, at, verdict, ...(attested && { attested }) });
+    const times = { at, seenAt: at, evidenceAt: evidenceAt ?? at };
+    outcomes.set(pod.metadata.name, { node: pod.spec?.nodeName, ...times, verdict, ...(attested && { attested }) });
     if (attested || before?.verdict.message !== verdict.message) this.#context.onNews(vault);
   }
 

@@ -14,14 +14,19 @@ export const checking = (message: string): Verdict => ({ status: 'Unknown', reas
 export const onNode = (node: string | undefined, verdict: Verdict): Verdict =>
   node === undefined ? verdict : { ...verdict, message: `Node ${node}: ${verdict.message}` };
 
+const refused = (message: string, reason = 'AttestationInvalid'): Verdict => ({ status: 'False', reason, message });
+
+/** A report without an attestation is refused under any policy. */
+export const withoutAttestation = ({ fault }: { readonly fault?: StartReport['fault'] }): Verdict =>
+  refused(fault?.message ?? 'The guest gave no report.', fault?.code);
+
 export const judgeStartReport = (
   { attestation, fault }: StartReport,
   nonce: string,
   { measurements, ...rules }: MastersRules & { readonly measurements: readonly string[] },
   time: number,
 ): Verdict => {
-  const refused = (message: string, reason = 'AttestationInvalid'): Verdict => ({ status: 'False', reason, message });
-  if (!attestation) return refused(fault?.message ?? 'The guest gave no report.', fault?.code);
+  if (!attestation) return withoutAttestation({ fault });
   const result = rehearse({ ...rules, attestation, expected: startReportData(nonce), time });
   if (typeof result === 'string') return refused(`The masters would refuse its enclave: ${result}.`);
 
@@ -41,8 +46,8 @@ export const judgeStartReport = (
 export const overallVerdict = (verdicts: readonly Verdict[]): Verdict => {
   const accepted = verdicts.find(({ status }) => status === 'True');
   // A pool that can't grow during a burst still serves.
-  const refused = verdicts.find(
+  const refusal = verdicts.find(
     ({ status, reason }) => status === 'False' && !(accepted && reason === 'Unschedulable'),
   );
-  return refused ?? accepted ?? verdicts[0] ?? checking('No pod of this Vault has attested yet.');
+  return refusal ?? accepted ?? verdicts[0] ?? checking('No pod of this Vault has attested yet.');
 };

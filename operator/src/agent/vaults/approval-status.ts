@@ -7,5 +7,5 @@ export const approvalsInForce = (approvals: readonly ApprovalStatus[]): NewCondi
   const names = approvals.filter(({ state }) => state === 'Declined').map(({ name }) => name);
   if (names.length === 0) return [];
   const message = `An owner has declined these entries of spec.approvals. Remove them, or rename them to approve again: ${names.join(', ')}.`;
-  return [{ type: 'ApprovalsInForce', status: 'False', reason: 'ApprovalDeclined', message: message.slice(0, 1024) }];
+  return [{ type: 'ApprovalsInForce', status: 'False', reason: 'ApprovalDeclined', message }];
 };

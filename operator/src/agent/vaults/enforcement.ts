@@ -39,7 +39,7 @@ export const signedDeclaration = (vault: Vault, seed: string, genesisDigest: str
 /** With these reasons, the agent could not apply all of the Vault's objects. */
 const STOPS_ROLLOUT = ['ObjectRefused', 'DataKeyMissing'];
 
-const notApplied = (message: string): Diagnosis => ({ reason: 'ManifestNotApplied', message: message.slice(0, 1024) });
+const notApplied = (message: string): Diagnosis => ({ reason: 'ManifestNotApplied', message });
 
 /** Reports unresolved actor names. The spec that the Vault gets lacks their entries. */
 const awaitedNames = ({ pendingNames = [] }: EnforcementFacts): Diagnosis | undefined => {

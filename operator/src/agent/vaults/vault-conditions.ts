@@ -35,7 +35,7 @@ export const optionalConditions = (input: JudgedInput, now: number): NewConditio
 ];
 
 const unmet = (type: string, reason: string, message: string): NewCondition[] => [
-  { type, status: 'False', reason, message: message.slice(0, 1024) },
+  { type, status: 'False', reason, message },
 ];
 
 /** Says which Tasks the Vault refuses because a last day has passed, if any (C5). */
@@ -95,7 +95,7 @@ const enclavesAccepted = ({ vault, health, startVerdict }: VaultInput): NewCondi
   // No guest reaches a Vault that is down, and Ready already says why.
   const isVaultDown = !health && startVerdict.reason === 'VaultUnreachable';
   const verdict = isVaultDown ? checking('The Vault must answer before a guest can try to reach it.') : startVerdict;
-  return [{ type: 'EnclavesAccepted', ...verdict, message: verdict.message.slice(0, 1024) }];
+  return [{ type: 'EnclavesAccepted', ...verdict }];
 };
 
 /** This condition exists only while a volume is smaller than the manifest says. */

@@ -446,3 +446,32 @@ test('K6: a retired Vault leaves once its receipts are scored, keeps its pod, an
   }
   expect(seen).toEqual(['Retiring in', 'Retiring out', 'Retiring out', 'Retired out', 'Registering in']);
 });
+
+test('a status that the API server keeps refusing gives way to Unknown, in one write', async () => {
+  const cluster = new MemoryCluster();
+  await reconcile(cluster);
+  const before = statusIn(cluster);
+  cluster.onRequest = ({ verb, object }) => {
+    const isUnknown = (object as Vault | undefined)?.status?.state === 'Unknown';
+    if (verb === 'applyStatus' && !isUnknown) throw new ApiError('Invalid', 422, 'status.sources is too long');
+  };
+  const afterMinutes = (minutes: number) => {
+    const context = contextOf(cluster, { now: () => minutes * 60_000 });
+    return reconcileVault(context, cluster.find<Vault>('Vault', 'shoppers')!, new Map(), new AbortController().signal);
+  };
+  await expect(afterMinutes(1)).rejects.toThrow('too long');
+  expect(statusIn(cluster)).toEqual(before);
+
+  for (const minutes of [2, 3, 4]) await expect(afterMinutes(minutes)).rejects.toThrow('too long');
+  expect(statusIn(cluster)).toMatchObject({ state: 'Unknown', lastHeartbeatTime: before.lastHeartbeatTime });
+  expect(statusIn(cluster).conditions!.find(({ type }) => type === 'Ready')).toMatchObject({
+    status: 'Unknown',
+    reason: 'ReconcileFailing',
+    message: expect.stringContaining('status.sources is too long'),
+  });
+  expect(cluster.written('applyStatus')).toHaveLength(2);
+
+  cluster.onRequest = () => undefined;
+  await afterMinutes(5);
+  expect(statusIn(cluster).state).toBe(before.state);
+});

@@ -27,6 +27,7 @@ import { ensureObjects, type ObjectsContext } from './objects/ensure-objects.ts'
 import { withAllowedRights } from './objects/rights-objects.ts';
 import { predecessorProblem } from './predecessor.ts';
 import { unknownRuleName } from './rule-names.ts';
+import { markFailing } from './unknown-status.ts';
 import { growClaims } from './objects/vault-claims.ts';
 import { vaultAddress, vaultObjectName } from './objects/vault-objects.ts';
 
@@ -63,7 +64,13 @@ interface ResolvedManifest {
 }
 
 /** `refusals` keeps the masters' last refusal of each Vault from one call to the next. */
-export const reconcileVault = async (
+export const reconcileVault: typeof reconcile = (context, written, refusals, signal) =>
+  reconcile(context, written, refusals, signal).catch(async (thrown: unknown) => {
+    if (!signal.aborted) await markFailing(context.cluster, written, thrown, context.now());
+    throw thrown;
+  });
+
+const reconcile = async (
   context: VaultContext,
   written: Vault,
   refusals: Map<string, RegistrationFailure>,

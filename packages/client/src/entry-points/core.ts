@@ -9,6 +9,7 @@ export {
   parseYamlWithSchema,
   printYaml,
   schemaFaults,
+  yamlDocument,
   type ParsedYaml,
 } from '../files/yaml-file.ts';
 export {

@@ -3,22 +3,37 @@
  * kubectl.
  */
 import {
+  Document,
   isCollection,
   isMap,
   isNode,
   isScalar,
   LineCounter,
   parseAllDocuments,
-  stringify,
-  type Document,
+  Scalar,
+  visit,
   type Node,
+  type ToStringOptions,
 } from 'yaml';
 import * as z from 'zod';
 import type { ErrorCode } from '@scs/protocol/core';
+import { escapeForYaml, needsYamlEscapes } from '@scs/runtime/escapes';
 import { ScsError } from '../errors.ts';
 
 /** kubectl reads YAML 1.1, in which a plain `no` is false, so such strings are quoted. */
-export const printYaml = (value: unknown): string => stringify(value, { compat: 'yaml-1.1' }).trimEnd();
+export const yamlDocument = (value: unknown): Document =>
+  new Document(value, { compat: 'yaml-1.1', aliasDuplicateObjects: false });
+
+/** Prints a value or a `yamlDocument`, so that kubectl reads each text back as it is. */
+export const printYaml = (value: unknown, options?: ToStringOptions): string => {
+  const document = value instanceof Document ? value : yamlDocument(value);
+  visit(document, {
+    Scalar: (_, node) => {
+      if (typeof node.value === 'string' && needsYamlEscapes(node.value)) node.type = Scalar.QUOTE_DOUBLE;
+    },
+  });
+  return escapeForYaml(document.toString(options)).trimEnd();
+};
 
 type Path = readonly PropertyKey[];
 export interface ParsedYaml {
