@@ -1,8 +1,6 @@
 /** Spells the commands that the demo prints for its reader. */
+import { shellWord } from '@scs/runtime/escapes';
 import { repository } from './folders.ts';
-
-export const shellWord = (text: string): string =>
-  /^[\w./:=,@%+-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 
 /** Names the clone, because the demo's shell works in another folder. Leaves out variables without a value. */
 export const makeCommand = (target: string, variables: Readonly<Record<string, string | undefined>> = {}): string => {

@@ -1,9 +1,9 @@
 /** The demo's last output: the shell commands with which readers ask their own question. */
 import { copyFileSync, cpSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { shellWord } from '@scs/runtime/escapes';
 import { ensureKubectl } from '../cluster/cluster.ts';
 import { kubectlOf } from '../cluster/kubectl.ts';
-import { shellWord } from './commands.ts';
 import { repository } from './folders.ts';
 import { startForwarder } from './forwarders.ts';
 import type { DemoGroup } from './group.ts';

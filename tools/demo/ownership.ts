@@ -1,4 +1,5 @@
 /** The demo labels what it makes in a cluster, and replaces or deletes nothing else. */
+import { shellWord } from '@scs/runtime/escapes';
 import type { Kubectl } from '../cluster/kubectl.ts';
 
 const LABEL = 'scp.symphony.foundation/demo';
@@ -66,7 +67,7 @@ export const assertOnlyDemoVaults = async (kubectl: Kubectl): Promise<void> => {
   if (others.length > 0)
     throw new Error(
       `This would delete the Vaults ${others.join(', ')}, which the demo did not make. Nothing was changed.\n` +
-        `If you don't need them, run kubectl --kubeconfig ${kubectl.kubeconfig} delete vaults.scp.symphony.foundation NAME -n NAMESPACE for each.`,
+        `If you don't need them, run kubectl --kubeconfig ${shellWord(kubectl.kubeconfig)} delete vaults.scp.symphony.foundation NAME -n NAMESPACE for each.`,
     );
 };
 

@@ -6,6 +6,7 @@ import { hasClosed } from '@scs/protocol/rules';
 import { sleep } from '@scs/runtime';
 import { relayedError } from '@scs/client/core';
 import { apiCaller, kubeConfig } from '@scs/client/cluster';
+import { escapeControls } from '@scs/runtime/escapes';
 import type { Invocation } from '../shell/command.ts';
 
 const ChallengeWithStatus = z.object({ status: ChallengeStatus });
@@ -26,7 +27,7 @@ const followChallenge = async (
     const history = challenge?.status.history ?? [];
     for (const { state, reason, message } of history.slice(printedSteps)) {
       if (state === 'refused') throw relayedError(reason, `${message} No bond was taken.`);
-      out(`${state.padEnd(24)}${message}`);
+      out(`${state.padEnd(24)}${escapeControls(message)}`);
       if (hasClosed(state)) return;
       printedSteps++;
       quietPolls = 0;

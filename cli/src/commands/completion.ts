@@ -6,8 +6,9 @@ import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { ScsError, UsageError } from '@scs/client/core';
+import { shellWord } from '@scs/runtime/escapes';
 import { defineCommand, type CliCommand } from '../shell/command.ts';
-import { completer, quoted } from '../shell/completer.ts';
+import { completer } from '../shell/completer.ts';
 import { loadAll, type ListedCommand } from '../shell/listed-command.ts';
 
 const setupByShell = new Map<string, (folder: string) => string>([
@@ -49,6 +50,6 @@ and prints the lines that turn it on. Bash needs the package bash-completion. Pu
           `${folder} can't be written, so set XDG_DATA_HOME to another folder: ${cause.message}`,
         );
       });
-      out(lines(quoted(folder)));
+      out(lines(shellWord(folder)));
     },
   });

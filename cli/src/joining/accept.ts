@@ -16,6 +16,7 @@ import {
   withTexts,
   withoutKubeconfigAdvice,
 } from '@scs/client/core';
+import { shellWord } from '@scs/runtime/escapes';
 import { secretsOf } from '../keys/secrets.ts';
 import { VERSION } from '../shell/version.ts';
 import { GENESIS_FILE, GroupFolder, namespaceObject, writePrivate } from '../founding/group-folder.ts';
@@ -168,8 +169,8 @@ const printNextSteps = ({ out }: Invocation, { invitation, genesis, folder }: Jo
   if (!isEnrolled) out('Tell the operator your address.');
   if (role === 'enterprise')
     out(`This installs the agent in your own cluster. Add another -f for any values of your own, such as a proxy:
-  kubectl apply --server-side -f kit/crds -f ${folder.at('secrets.yaml')}
-  helm upgrade --install scs-enterprise scs-enterprise-${VERSION}.tgz -n ${namespace} -f ${folder.at('values.yaml')}${valuesToAdd(genesis)}
+  kubectl apply --server-side -f kit/crds -f ${shellWord(folder.at('secrets.yaml'))}
+  helm upgrade --install scs-enterprise scs-enterprise-${VERSION}.tgz -n ${namespace} -f ${shellWord(folder.at('values.yaml'))}${valuesToAdd(genesis)}
 In the masters' own cluster, leave out -f kit/crds.`);
 };
 

@@ -9,6 +9,7 @@ import { requireFitToPayInto, type ContractsStanding, type Ledger } from '@scs/c
 import { genesisFileOf, groupPointer, ScsError } from '@scs/client/core';
 import { CODE_NOT_COMPARED } from '@scs/proto';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
+import { shellWord } from '@scs/runtime/escapes';
 import { writePrivate } from '../founding/group-folder.ts';
 import type { Invocation } from '../shell/command.ts';
 
@@ -70,7 +71,7 @@ export const checkBeforePaying = async (
   if (!own) {
     // A first `join` has not remembered the group yet.
     const file = genesisFileOf(invocation);
-    const flags = `${file ? `--genesis ${file} and ` : ''}--chain-url with a node that you trust`;
+    const flags = `${file ? `--genesis ${shellWord(file)} and ` : ''}--chain-url with a node that you trust`;
     throw new ScsError('CodeNotCompared', `${CODE_NOT_COMPARED} Run it in the release's folder, and give ${flags}.`);
   }
   if (own.differences.length > 0) throw new ScsError('OwnBuildDiffers', `${comparisonText(own)} ${IF_CODE_DIFFERS}`);

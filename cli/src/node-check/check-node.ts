@@ -12,6 +12,7 @@ import { checkPod } from '@scs/operator/check-pod';
 import { assembleAttestation, CollateralFetcher, sourcesFor, unlistedByVault } from '@scs/proto';
 import { fileWriteError, UsageError, writeOutput } from '@scs/client/core';
 import { besideVault, connect, ownKubeConfig } from '@scs/client/cluster';
+import { shellWord } from '@scs/runtime/escapes';
 import type { Invocation } from '../shell/command.ts';
 import { openRequestWarnings } from '../hardware/agent-policy.ts';
 import { settingsFromFile, settingsOf, type GuestSettings } from './check-pod.ts';
@@ -137,7 +138,7 @@ const judgeRun = async (
   if (typeof byFolder !== 'string') printAdvice(invocation, withFolder, byFolder);
   if (agent && judgement.needsCollateral)
     invocation.out(
-      `\nThe guests lack this collateral. To give it to them:\n  kubectl -n ${namespace} create configmap scs-collateral --from-file=${folder} --dry-run=client -o yaml | kubectl apply --server-side --force-conflicts -f -`,
+      `\nThe guests lack this collateral. To give it to them:\n  kubectl -n ${namespace} create configmap scs-collateral --from-file=${shellWord(folder)} --dry-run=client -o yaml | kubectl apply --server-side --force-conflicts -f -`,
     );
   return { findings, attestation };
 };

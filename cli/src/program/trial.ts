@@ -15,6 +15,7 @@ import {
 } from '@scs/protocol/plan';
 import type { Compute, Program } from '@scs/protocol/resources';
 import { ScsError } from '@scs/client/core';
+import { alignColumns } from '@scs/runtime';
 import { largestSubjects } from './largest-subjects.ts';
 import type { SampleRecords } from './sample.ts';
 
@@ -125,13 +126,8 @@ const outcomeOf = ({ output, clipped, failure }: SubjectRun): string => {
 const subjectTable = (runs: readonly SubjectRun[]): string[] => {
   const failedFirst = [...runs.filter((run) => run.failure), ...runs.filter((run) => !run.failure)];
   const shown = failedFirst.slice(0, MAX_SHOWN_SUBJECTS);
-  const width = Math.max('SUBJECT'.length, ...shown.map(({ subject }) => subject.length));
-  const line = (subject: string, records: string, fuel: string, output: string): string =>
-    `${subject.padEnd(width)}  ${records.padStart(7)}  ${fuel.padStart(8)}  ${output}`;
-  const lines = [
-    line('SUBJECT', 'RECORDS', 'FUEL', 'OUTPUT'),
-    ...shown.map((run) => line(run.subject, `${run.records}`, `${run.fuel}`, outcomeOf(run))),
-  ];
+  const rows = shown.map((run) => [run.subject, `${run.records}`, `${run.fuel}`, outcomeOf(run)]);
+  const lines = alignColumns([['SUBJECT', 'RECORDS', 'FUEL'.padStart(8), 'OUTPUT'], ...rows], [false, true, true]);
   if (runs.length > shown.length) lines.push(`... and ${runs.length - shown.length} more; -o json shows all`);
   return lines;
 };

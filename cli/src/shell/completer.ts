@@ -3,10 +3,10 @@
  * script, so pressing tab starts no Node. It prints one candidate per line, and finally `:4` for
  * "no files" or `:0` for "files".
  */
+import { shellWord } from '@scs/runtime/escapes';
 import type { LoadedCommand } from './listed-command.ts';
 
-export const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
-const offer = (candidates: readonly string[]): string => `offer ${candidates.map(quoted).join(' ')}`;
+const offer = (candidates: readonly string[]): string => `offer ${candidates.map(shellWord).join(' ')}`;
 
 /**
  * Lists the words that may follow `typed`. After a tab, each has its summary if it ends a command,

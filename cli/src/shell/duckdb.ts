@@ -10,8 +10,8 @@ import { dirname, join, resolve } from 'node:path';
 import { getAssetKeys, getRawAsset, isSea } from 'node:sea';
 import { zstdDecompressSync } from 'node:zlib';
 import { ScsError } from '@scs/client/errors';
+import { shellWord } from '@scs/runtime/escapes';
 import manifest from '../../package.json' with { type: 'json' };
-import { quoted } from './completer.ts';
 
 const PACKAGE = '@duckdb/node-bindings';
 /** The bindings have the version of the API above them. */
@@ -70,7 +70,7 @@ const fromPackage = (): unknown => {
       problem = `which can't be loaded (${firstLineOf(cause)})`;
     }
   throw unavailable(
-    `This command needs DuckDB, ${problem}. Run: npm install --prefix ${quoted(dataFolder())} ${PACKAGE}@${VERSION}`,
+    `This command needs DuckDB, ${problem}. Run: npm install --prefix ${shellWord(dataFolder())} ${PACKAGE}@${VERSION}`,
   );
 };
 

@@ -1,6 +1,7 @@
 /** Suggests a correction for a word that the plugin does not know. */
 import { existsSync } from 'node:fs';
 import { nearestName } from '@scs/protocol/core';
+import { shellWord } from '@scs/runtime/escapes';
 
 /** Command names from other tools, with their equivalents here. */
 const FOREIGN_COMMANDS = new Map(
@@ -54,7 +55,8 @@ export const nearestCommands = (args: Words, commands: readonly Words[]): string
 export const DATA_FILE_NAME = /^\S+\.(csv|tsv|parquet|jsonl|xlsx|gz)$/i;
 const TEXT_FILE_NAME = /^\S+\.(ya?ml|sql)$/i;
 
-export const ownDataAdvice = (path: string): string => `Give each file its own --data, as in --data ${path}.`;
+export const ownDataAdvice = (path: string): string =>
+  `Give each file its own --data, as in --data ${shellWord(path)}.`;
 
 /**
  * Explains why a command has too many arguments. A file without its option pushes the statement
@@ -65,5 +67,5 @@ export const surplusProblem = (surplus: string, positionals: readonly string[], 
   const path = options.includes('data') ? positionals.find(isData) : undefined;
   if (path !== undefined) return ownDataAdvice(path);
   const isFile = options.includes('file') && TEXT_FILE_NAME.test(surplus);
-  return `Unexpected argument '${surplus}'.${isFile ? ` Did you mean -f ${surplus}?` : ''}`;
+  return `Unexpected argument '${surplus}'.${isFile ? ` Did you mean -f ${shellWord(surplus)}?` : ''}`;
 };

@@ -4,6 +4,7 @@
  */
 import { textsOf } from '@scs/protocol/core';
 import type { ConsentMapping } from '@scs/protocol/resources';
+import { shellWord } from '@scs/runtime/escapes';
 import {
   aligned,
   assertLossesAllowed,
@@ -59,9 +60,7 @@ const proposeAndPrint = async (checking: ConsentCheck, say: Say): Promise<Chosen
     '  consents:',
     ...Object.entries(printedMapping).map(([key, value]) => `    ${key}: ${toYamlFlow(value)}`),
   ]);
-  section(say, 'The same for vault import --consents:', [
-    `--mapping '${JSON.stringify(printedMapping).replaceAll("'", '\\u0027')}'`,
-  ]);
+  section(say, 'The same for vault import --consents:', [`--mapping ${shellWord(JSON.stringify(printedMapping))}`]);
   section(say, 'For you to decide:', [...questions, ...proposal.questions]);
   return { mapping, columns };
 };

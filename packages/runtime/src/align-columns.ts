@@ -1,8 +1,11 @@
+import { escapeControls } from './escapes.ts';
+
 /**
  * Lays out rows as a table. A row's last cell widens no left-aligned column, so a short row can end
- * in a long remark.
+ * in a long remark. Each row takes one line, whatever its cells hold.
  */
-export const alignColumns = (rows: readonly (readonly string[])[], alignsRight: readonly boolean[] = []): string[] => {
+export const alignColumns = (table: readonly (readonly string[])[], alignsRight: readonly boolean[] = []): string[] => {
+  const rows = table.map((row) => row.map(escapeControls));
   const widths: number[] = [];
   for (const row of rows)
     for (const [i, cell] of row.entries())

@@ -49,7 +49,7 @@ test('with DuckDB beside it, the file imports, joins and adds noise, even on Nod
 
 test('the file alone says how to get DuckDB', async () => {
   await expect(expectAnswer(process.execPath, at('alone/plugin.mjs'))).rejects.toThrow(
-    /needs DuckDB, which is not installed with the plugin\. Run: npm install --prefix '.+' @duckdb\/node-bindings@\d/,
+    /needs DuckDB, which is not installed with the plugin\. Run: npm install --prefix .+ @duckdb\/node-bindings@\d/,
   );
 });
 

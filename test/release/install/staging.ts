@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { shellWord } from '@scs/runtime/escapes';
 import { ensureCrane } from '../../../tools/cluster/tools/tools.ts';
-import { shellWord } from '../../../tools/demo/commands.ts';
 import { prepareData } from '../../../tools/demo/data.ts';
 import { chartImageNames, imageSpec } from '../../../tools/images/specs.ts';
 import { repository } from '../../../tools/release/artefact.ts';

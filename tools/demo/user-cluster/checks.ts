@@ -1,6 +1,6 @@
 /** Judges whether the demo fits a cluster. Each problem comes with the way to solve it. */
+import { shellWord } from '@scs/runtime/escapes';
 import { minorOf } from '../../cluster/tools/tools.ts';
-import { shellWord } from '../commands.ts';
 import { totalOf, type Identity, type Room, type Survey } from './survey.ts';
 import type { Target } from './target.ts';
 

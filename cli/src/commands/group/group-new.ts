@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { economyOf } from '@scs/protocol/economy';
 import { allocationsOf, encodeGenesis, genesisDigest, isPilot, type Genesis } from '@scs/protocol/governance';
 import { readSeed, readText, rememberedFolder, ScsError, SETTINGS_FILE, UsageError } from '@scs/client/core';
+import { shellWord } from '@scs/runtime/escapes';
 import { chainInstallation, pluginChainUrl } from '../../founding/chain-installation.ts';
 import { FUNDS_TO_PUBLISH } from '../../founding/contracts.ts';
 import {
@@ -198,8 +199,8 @@ const printNextSteps = ({ out }: Invocation, folder: GroupFolder, group: GroupFi
   if (group.profile !== 'simulation' && group.chain?.network !== 'devnet')
     out("Helm also needs masters.archive.bucket for the masters' backup: see docs/operate/backups.md.");
   out(`Keep a copy of ${folder.at('keys')} offline. Then install the masters, with another -f for any values of your own:
-  kubectl apply --server-side -f ${folder.at('secrets.yaml')}
-  helm upgrade --install scs scs-${VERSION}.tgz -n ${SYSTEM_NAMESPACE} -f ${folder.at('values.yaml')}
+  kubectl apply --server-side -f ${shellWord(folder.at('secrets.yaml'))}
+  helm upgrade --install scs scs-${VERSION}.tgz -n ${SYSTEM_NAMESPACE} -f ${shellWord(folder.at('values.yaml'))}
   ${publishes ? 'kubectl symphony group publish' : AWAIT_MASTERS}`);
 };
 

@@ -50,6 +50,7 @@ import {
 } from '@scs/client/cluster';
 import { readRecovery } from '@scs/proto/aptos';
 import { alignColumns } from '@scs/runtime';
+import { shellWord } from '@scs/runtime/escapes';
 import { defineCommand, type Invocation, type Options } from '../../shell/command.ts';
 import { readMasterFolder } from '../../keys/master-folder.ts';
 import { CHAIN_OPTIONS, openChain, openLedger } from '../../money/money.ts';
@@ -325,7 +326,7 @@ const statusAtTwoNodes = async (
 };
 
 const stepsWithoutChain = (file: string, namespace: string): string => `Start the new generation:
-  helm upgrade scs scs-${VERSION}.tgz -n ${namespace} --reuse-values --set-file genesis=${file}
+  helm upgrade scs scs-${VERSION}.tgz -n ${namespace} --reuse-values --set-file genesis=${shellWord(file)}
   kubectl -n ${namespace} delete pod -l app.kubernetes.io/name=scs-master
 Keep ${file}, and give it to every later upgrade and recovery.`;
 

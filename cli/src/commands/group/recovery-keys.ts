@@ -9,6 +9,7 @@ import {
   type Ledger,
 } from '@scs/client/cluster';
 import { parseYamlWithSchema, readPublicFile, readText, ScsError, UsageError, writeOutput } from '@scs/client/core';
+import { shellWord } from '@scs/runtime/escapes';
 import { openChain } from '../../money/money.ts';
 import { transact, TRANSACTION_OPTIONS } from '../../money/transact.ts';
 import { defineCommand, type Invocation, type Options } from '../../shell/command.ts';
@@ -47,7 +48,7 @@ const writeOrSend = async (
   await writeOutput(out, printRequest(request));
   for (const line of requestLines(found.genesis, request)) invocation.out(line);
   invocation.out(
-    `Next, two recovery keys run "masters recover sign -f ${out}". Then run "masters recover ${kind} -f ${out}".`,
+    `Next, two recovery keys run "masters recover sign -f ${shellWord(out)}". Then run "masters recover ${kind} -f ${shellWord(out)}".`,
   );
 };
 

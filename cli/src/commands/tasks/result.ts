@@ -6,6 +6,7 @@ import { saveResult, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tas
 import { withPrinted } from '@scs/client/sql';
 import type { Genesis } from '@scs/protocol/governance';
 import { printResult } from '@scs/client/results';
+import { shellWord } from '@scs/runtime/escapes';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
 import { formatOf, GENESIS_OPTIONS, keysIfGiven, keysOf, KUBE_OPTIONS } from '../../shell/options.ts';
 import { proofLoader, SAVED_OPTION } from '../../task/proof-option.ts';
@@ -14,7 +15,9 @@ import { NOTES_OPTION, printerOf } from '../../sql/notes-option.ts';
 /** Messages go to standard error, because standard output carries the result. */
 const save = async (invocation: Invocation, path: string, proof: TaskProof): Promise<void> => {
   await saveResult(path, proof);
-  invocation.err(`Saved in ${path}, sealed. kubectl symphony result -f ${path} opens it; verify -f ${path} checks it.`);
+  invocation.err(
+    `Saved in ${path}, sealed. kubectl symphony result -f ${shellWord(path)} opens it; verify -f ${shellWord(path)} checks it.`,
+  );
   if (proof.task.status?.state !== 'completed')
     invocation.err(
       proof.task.status?.fee === undefined

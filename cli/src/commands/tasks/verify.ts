@@ -12,6 +12,7 @@ import {
   type VerifiedProof,
 } from '@scs/client/tasks';
 import { pilotSentences } from '@scs/protocol/governance';
+import { escapeControls } from '@scs/runtime/escapes';
 import { proofLoader, SAVED_OPTION } from '../../task/proof-option.ts';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
 import { formatOf, GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts';
@@ -154,7 +155,9 @@ const checkLines = (checks: readonly ProofCheck[]): string[] => {
     if (round !== previousRound) lines.push(round === undefined ? 'the training' : `round ${round}`);
     previousRound = round;
     const outcome = check.problem ?? check.wrong ?? check.skipped ?? check.proves;
-    lines.push(`${statusMarkOf(check)} ${name.padEnd(nameWidth)}  ${basis.padEnd(BASIS_WIDTH)}  ${outcome}`);
+    lines.push(
+      `${statusMarkOf(check)} ${name.padEnd(nameWidth)}  ${basis.padEnd(BASIS_WIDTH)}  ${escapeControls(outcome)}`,
+    );
   }
   return lines;
 };

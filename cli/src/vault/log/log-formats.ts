@@ -7,13 +7,14 @@
 import { textField } from '@scs/client/sql';
 import { needsCoins, type Policy } from '@scs/protocol/governance';
 import { needsRuns, openingLines, spendingText, type ShownUse } from '@scs/console/api';
+import { escapeControls } from '@scs/runtime/escapes';
 
 const LABEL_WIDTH = 11;
 /** Puts the label before the first line. Without lines, the label is not printed either. */
 const labelled = (label: string, lines: readonly string[]): string[] =>
   lines.map((line, i) => {
     const margin = (i === 0 ? label : '').padEnd(LABEL_WIDTH);
-    return `  ${margin}${line}`;
+    return `  ${margin}${escapeControls(line)}`;
   });
 
 const toWholeSeconds = (isoTime: string): string => `${isoTime.slice(0, 19)}Z`;

@@ -4,6 +4,7 @@
 import type { Task, TaskStatus } from '@scs/protocol/resources';
 import { coverageFrom, coverageWarning, unsuppliedText, type Coverage } from '@scs/protocol/task';
 import { describePlan } from '@scs/planner';
+import { escapeControls } from '@scs/runtime/escapes';
 import type { TaskEvent } from '../kube/objects.ts';
 import { suppressionOf, type Suppression } from '../sql/quote/suppression.ts';
 import type { UnsignedTask } from '../kube/unsigned-task.ts';
@@ -121,7 +122,7 @@ export const planOf = ({ spec: { sqlPlan } }: Task): Pick<TaskSummary, 'plan'> =
 const FEES = ['maximum', 'locked', 'quoted', 'charged', 'freed'] as const;
 const feeText = (fee: NonNullable<TaskStatus['fee']>): string =>
   FEES.flatMap((name) => (fee[name] === undefined ? [] : [`${name} ${fee[name]}`])).join(', ');
-const line = (name: string, value: string): string => `${name.padEnd(12)}  ${value}`;
+const line = (name: string, value: string): string => `${name.padEnd(12)}  ${escapeControls(value)}`;
 const optional = (name: string, value: string | undefined): string[] =>
   value === undefined ? [] : [line(name, value)];
 /** Formats the seconds between two times. The result is empty if a time can't be parsed. */

@@ -1,11 +1,12 @@
 /** Describes a resolved plan in words, as lines of a name and a value. */
 import { formatEpsilon } from '@scs/protocol/core';
 import { epsilonShare, trainingOf, type Plan } from '@scs/protocol/plan';
+import { escapeControls } from '@scs/runtime/escapes';
 import { computeLines } from './resolve-compute.ts';
 
 const SHOWN_VALUES = 6;
 
-export const line = (name: string, value: string): string => `${name.padEnd(18)}${value}`;
+export const line = (name: string, value: string): string => `${name.padEnd(18)}${escapeControls(value)}`;
 
 export const listed = (values: readonly string[]): string =>
   values.length > SHOWN_VALUES

@@ -1,6 +1,5 @@
 /** Commands that turn the files of statistics programs and of SQLite into CSV. */
-
-const quoted = (path: string): string => (/^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`);
+import { shellWord } from '@scs/runtime/escapes';
 
 /**
  * Writes the advice to convert a file by pyreadstat. Whole numbers are floats in these formats, and
@@ -10,7 +9,7 @@ const byReadStat =
   (what: string, reader: string) =>
   (file: string): string => {
     const program = `import sys, pathlib, pyreadstat; pyreadstat.read_${reader}(sys.argv[1])[0].convert_dtypes().to_csv(pathlib.Path(sys.argv[1]).with_suffix('.csv'), index=False, mode='x')`;
-    return `it is ${what}; after \`pip install pyreadstat pandas\`, the command \`python3 -c "${program}" ${quoted(file)}\` writes it as CSV`;
+    return `it is ${what}; after \`pip install pyreadstat pandas\`, the command \`python3 -c "${program}" ${shellWord(file)}\` writes it as CSV`;
   };
 
 const FROM_SQLITE = [
@@ -31,6 +30,6 @@ export const CONVERSIONS = [
   [
     /^SQLite format 3/,
     (file: string): string =>
-      `it is a database of SQLite; after \`pip install pandas\`, the command \`python3 -c "${FROM_SQLITE}" ${quoted(file)}\` writes its tables as CSV into a folder beside it`,
+      `it is a database of SQLite; after \`pip install pandas\`, the command \`python3 -c "${FROM_SQLITE}" ${shellWord(file)}\` writes its tables as CSV into a folder beside it`,
   ],
 ] as const;

@@ -1,4 +1,5 @@
 /** Tells from the first rows whether a file has no header, or more than one. */
+import { shellWord } from '@scs/runtime/escapes';
 import { normalizeName } from '../spelling.ts';
 import { isKeyHeading } from './person-column.ts';
 import { isPresent, type FirstRows } from './profile.ts';
@@ -77,5 +78,5 @@ export const secondHeaderProblem = (
   ];
   if (mappedCells.includes(example.top)) return undefined;
   const where = toYamlFlow([{ column: columns[example.index]?.name, isNot: [example.top] }]);
-  return `row 1 seems to be a second header, since it has words where the other rows have numbers; remove it, or leave it out by --mapping 'where: ${where}'`;
+  return `row 1 seems to be a second header, since it has words where the other rows have numbers; remove it, or leave it out by --mapping ${shellWord(`where: ${where}`)}`;
 };

@@ -1,5 +1,6 @@
 /** Keeps a read from removing most of a source's records. */
 import { ImportError } from '@scs/ingest';
+import { shellWord } from '@scs/runtime/escapes';
 import { recordsTable, removedTable } from '../../store/database/schema.ts';
 import type { RecordStep } from './incoming.ts';
 
@@ -15,7 +16,7 @@ export interface LossGuard {
 export const heldBack = (source: string, why: string): ImportError =>
   new ImportError(
     'SourceShrinks',
-    `${why}, so nothing was changed. Fix the source; or, if this is meant, run: kubectl symphony vault sources VAULT --confirm ${source}`,
+    `${why}, so nothing was changed. Fix the source; or, if this is meant, run: kubectl symphony vault sources VAULT --confirm ${shellWord(source)}`,
   );
 
 /**

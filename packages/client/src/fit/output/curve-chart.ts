@@ -2,6 +2,7 @@
 import { range } from '@scs/protocol/plan';
 import type { SurvivalCurve } from '@scs/statistics/estimates';
 import { formatRoughly } from '@scs/statistics/numbers';
+import { escapeControls } from '@scs/runtime/escapes';
 
 const MARKS = ['●', '○', '■', '□', '▲', '△'];
 const BAND = '·';
@@ -61,7 +62,7 @@ const timeAxisLines = ({ endTime }: Plot, timeName: string): string[] => {
 const legendLine = (curves: readonly SurvivalCurve[]): string => {
   const entries = curves.flatMap(({ group }, i) => (group === null ? [] : [`${MARKS[i]} ${group}`]));
   entries.push(`${BAND} 95 %`);
-  return `      ${entries.join('   ')}`;
+  return `      ${escapeControls(entries.join('   '))}`;
 };
 
 export const curveChart = (curves: readonly SurvivalCurve[], timeName: string): string[] => {

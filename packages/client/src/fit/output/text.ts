@@ -3,6 +3,7 @@ import { textsOf } from '@scs/protocol/core';
 import type { Coefficient, Estimate, SurvivalCurve } from '@scs/statistics/estimates';
 import type { FitNumbers } from '@scs/statistics/fit';
 import { formatRoughly, roundDown } from '@scs/statistics/numbers';
+import { escapeControls } from '@scs/runtime/escapes';
 import { briefNotes } from '../../sql/output/brief-notes.ts';
 import { clippingOfFit, closingLines } from '../../sql/output/closing-line.ts';
 import { taskNotes } from '../../sql/output/notes.ts';
@@ -222,14 +223,14 @@ const warningLines = (answer: FitAnswer, { isBrief, tool }: TextStyle): string[]
 };
 
 const fitTableLines = ({ title, columns, below }: FitTable): string[] => {
-  const lines = [...tableLines(columns), ...below];
+  const lines = [...tableLines(columns), ...below.map(escapeControls)];
   return title === WITHOUT_NOISE ? [`${title}:`, ...lines] : lines;
 };
 
 const noteLines = ({ statistics, notes }: FitAnswer, { isBrief, tool }: TextStyle): string[] => {
   // A suppressed fit has no numbers to explain, but mixed units also spoil the fit without noise.
   const shown = statistics.people ? notes : notes.filter(({ code }) => code === 'units-differ');
-  return textsOf(isBrief ? briefNotes(shown, { tool }) : shown).map((note) => `- ${note}`);
+  return textsOf(isBrief ? briefNotes(shown, { tool }) : shown).map((note) => `- ${escapeControls(note)}`);
 };
 
 const costLines = (answer: FitAnswer, now: Date, { isBrief, tool }: TextStyle): string[] => {

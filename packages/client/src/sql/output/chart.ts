@@ -1,6 +1,7 @@
 /** Draws a series in the terminal. Suppressed cells are gaps. */
 import { isNumberColumn, type ResultColumn, type ResultValue } from '@scs/statistics/answer';
 import { formatRoughly, type Interval } from '@scs/statistics/numbers';
+import { escapeControls } from '@scs/runtime/escapes';
 import type { PrintableTable } from './printable-answer.ts';
 import { plainText, seriesColumn } from './values.ts';
 
@@ -95,7 +96,7 @@ const groupName = (row: Row, columns: readonly ResultColumn[], dayColumn: number
     const { text } = row[i]!;
     return [text === null ? 'NULL' : plainText(column, text)];
   });
-  return keys.join(' ');
+  return escapeControls(keys.join(' '));
 };
 
 /**
@@ -120,7 +121,7 @@ export const chartLines = (table: PrintableTable, { trimsEnds = false } = {}): s
     return { name, values: texts.map((text) => (text ? Number(text) : undefined)) };
   });
   const scale = scaleOf(allSeries, periods.length);
-  const title = `${columns[valueColumn]!.name} by ${columns[dayColumn]!.name}`;
+  const title = escapeControls(`${columns[valueColumn]!.name} by ${columns[dayColumn]!.name}`);
   if (table.groupBy?.length === 1) return [title, ...withAxes(tallBars(allSeries[0]!, scale), periods, scale)];
 
   const sparklines = allSeries.map((series) => ({ label: series.name, bars: drawBars(series, scale, 1)[0]! }));

@@ -4,6 +4,7 @@ import { noiseSharesText } from '@scs/protocol/plan';
 import { personLossText } from '@scs/protocol/privacy';
 import { needsCoins } from '@scs/protocol/governance';
 import { formatRoughly } from '@scs/statistics/numbers';
+import { escapeControls } from '@scs/runtime/escapes';
 import type { ExpectedError, Explanation } from '../../api/explanation.ts';
 import { listed } from '../../task/vault-availability.ts';
 import { hasAllSumsStored, needsEarlierTasks, partsIn, type Preparation } from '../asking/preparation.ts';
@@ -61,7 +62,7 @@ const statementLines = (forecast: StatementForecast, tool: Tool): string[] => {
   return [...lines, ...textsIn(tool, warnings).map((warning) => `Warning: ${warning}`)];
 };
 
-export const line = (name: string, value: string): string => `${name.padEnd(18)}${value}`;
+export const line = (name: string, value: string): string => `${name.padEnd(18)}${escapeControls(value)}`;
 
 const forecastLines = ({ forecasts }: ReportQuote, tool: Tool): string[] =>
   forecasts.flatMap((forecast) => statementLines(forecast, tool));

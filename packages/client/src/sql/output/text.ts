@@ -4,6 +4,7 @@ import { alignColumns } from '@scs/runtime';
 import type { TrialFacts } from '@scs/statistics/estimates';
 import { isNumberColumn, type ResultColumn, type ResultValue } from '@scs/statistics/answer';
 import { formatNumber, formatRoughly, roundDown } from '@scs/statistics/numbers';
+import { escapeControls } from '@scs/runtime/escapes';
 import { boundLines, CLIPPED_COLUMN, showsClipped } from './bounds.ts';
 import { briefNotes, briefNotesOf } from './brief-notes.ts';
 import { chartLines } from './chart.ts';
@@ -228,7 +229,7 @@ const statementLines = (
   const hasMarks = rows.some(({ values }) => values.some((value) => isMarked(value) && !value.isFaint));
   const footnotes = footnoteLines(table, { hasMarks, hasClippedColumn }, earlierFootnotes, style);
   for (const footnote of footnotes) earlierFootnotes.add(footnote);
-  if (footnotes.length > 0) lines.push('', ...footnotes);
+  if (footnotes.length > 0) lines.push('', ...footnotes.map(escapeControls));
   return lines;
 };
 
