@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { Registry } from 'prom-client';
 import { expect, test } from 'vitest';
 import { silent } from '@scs/runtime/testing/loggers.ts';
+import { queueMetrics } from '../kube/metrics.ts';
 import { SimulatedMasters } from './log/testing/simulated-masters.ts';
 import { archiveMetrics, CONDITION_CODES, forgettingMetrics, masterMetrics, settlementMetrics } from './metrics.ts';
 import { TaskIndex } from './task-index.ts';
@@ -27,6 +28,7 @@ const toldBy = async (): Promise<string> => {
     offences: () => 0,
     gas: () => 0n,
   });
+  queueMetrics(registry, 'projection');
   taskMetrics(registry, {
     log,
     tasks: new TaskIndex(log),

@@ -99,6 +99,7 @@ test('each alert links to its heading, and alerts and dashboards ask for figures
   expect(panels).toContainEqual(expect.objectContaining({ expr: 'scs_log_height{namespace="scs"}' }));
   const told =
     read('vault/src/health.ts') +
+    read('operator/src/kube/metrics.ts') +
     read('operator/src/sponsor/metrics.ts') +
     read('operator/src/agent/collateral.ts') +
     read('operator/src/agent/vaults/vault-metrics.ts') +
