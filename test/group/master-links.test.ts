@@ -192,9 +192,10 @@ const expectTruthIn = async (
       SEATS.filter((master) => !othersGoOn(master, reported)),
       where,
     ).toEqual([]);
-    expect(verdict.includes('Not all links are checked'), where).toBe(release9.length > 0);
+    expect(release9, where).toEqual([]);
   }
-  if (looksWell && reported.length === 0) expect(verdict, where).toContain('One of three may fail.');
+  if (looksWell && reported.length === 0)
+    expect(verdict, where).toContain(release9.length === 0 ? 'One of three may fail.' : 'not all links');
   expect(isDoctorContent, where).toBe(mayFail);
 
   const readySeats = seats.filter((seat) => group.log(seat)!.isReady());

@@ -7,6 +7,7 @@ import { admissionProblems } from '../masters/admission.ts';
 import { clockDifferences } from '../masters/peers.ts';
 import { LINK_DOWN, linkNotes, summarizeGroup, type MasterSummary } from '../masters/status-table.ts';
 import type { MasterMetricValues } from '../masters/metrics.ts';
+import { ONE_MAY_FAIL } from '../masters/verdict.ts';
 import { currentVaultStatus } from '../vault/current-status.ts';
 
 interface Alarm {
@@ -83,11 +84,13 @@ export const groupStanding = (metrics: readonly MasterMetricValues[]): HealthSta
     reason: LINK_DOWN,
     message,
   }));
-  const mood = [...perMaster, ...perLink].every((finding) => finding.mood === 'good') ? 'good' : 'bad';
+  // The first note says whether enough masters take part to decide.
+  const [verdict = ''] = notes;
+  const isFaultless = [...perMaster, ...perLink].every((finding) => finding.mood === 'good');
+  const mood = isFaultless ? (verdict === ONE_MAY_FAIL ? 'good' : 'waiting') : 'bad';
   const admission = admissionProblems(metrics).map((problem): HealthStatus => ({ ...problem, mood: 'bad' }));
   return [
-    // The first note says whether enough masters take part to decide.
-    { name: 'The group', mood, message: notes[0] ?? '' },
+    { name: 'The group', mood, message: verdict },
     ...perMaster,
     ...perLink,
     ...clockDifferences(metrics).map((message): HealthStatus => ({

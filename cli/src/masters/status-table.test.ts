@@ -1,17 +1,9 @@
 import { expect, test } from 'vitest';
+import { links } from '../testing/master-links.ts';
 import { groupLines, summarizeGroup } from './status-table.ts';
 import { type MasterMetricValues, parseMetrics } from './metrics.ts';
 
 const mastersLines = (figures: readonly MasterMetricValues[]): readonly string[] => groupLines(summarizeGroup(figures));
-
-/** The series of all six links. Those in `broken`, such as `0>2`, are refused. */
-const links = (...broken: string[]): string =>
-  ['0>1', '0>2', '1>0', '1>2', '2>0', '2>1']
-    .map(
-      (link) =>
-        `scs_master_link{from="${link[0]}",to="${link[2]}",state="${broken.includes(link) ? 'refused' : 'heard'}"} 1`,
-    )
-    .join('\n');
 
 const text = (primary: number, condition?: string): string =>
   [
@@ -55,7 +47,7 @@ test('for scripts: the same as figures, and what a master does not tell is not t
     { master: 2, condition: 'MasterAway', primary: false },
   ]);
   expect(notes[0]).toBe(
-    'Two of three take part: one more lost, and nothing is decided. Not all links are checked, because masters 0 and 1 report none.',
+    'Two of three take part: one more lost, and nothing is decided. It may be worse, because not all links of masters 0 and 1 are reported.',
   );
 });
 test('G4: a proof of two votes is told', () => {
@@ -150,4 +142,16 @@ test("a master's own word on its links goes before a peer's older copy", () => {
 test('a local master that is down gets no further notes for the links to it', () => {
   const figures = parseMetrics(`${text(0)}\n${links('0>2', '1>2')}`);
   expect(mastersLines([figures, figures, undefined]).join()).not.toMatch(/does not hear|MasterLinkDown/);
+});
+
+test.each([
+  [[1, 1, 1], links(), 'One of three may fail.'],
+  [[1, 0, 1], links(), 'because the register has not confirmed the log of master 1.'],
+  [[0, 0, 0], links(), 'because the register has not confirmed the log of masters 0, 1 and 2.'],
+  [[1, 1, 1], '', 'because not all links of masters 0, 1 and 2 are reported.'],
+])('N7: a master may fail only on evidence, which those of %j in step give or lack', (inStep, series, ending) => {
+  const verdict = mastersLines(inStep.map((is) => parseMetrics(`${text(0)}\nscs_log_in_step ${is}\n${series}`))).at(-1);
+  expect(verdict).toBe(
+    ending.startsWith('because') ? `It is not known whether the group can lose one, ${ending}` : ending,
+  );
 });

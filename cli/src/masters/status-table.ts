@@ -29,6 +29,8 @@ export interface MasterSummary {
   readonly archiveBytes?: number;
   /** The height that it has last read in the register. */
   readonly chainHeight?: number;
+  /** The register has not shown its last block lately, as after a restore. */
+  readonly outOfStep?: true;
   /** Whether it reports that it is the next proposer. */
   readonly proposes?: boolean;
 }
@@ -65,6 +67,7 @@ const summarizeMaster = (
     ...figure(metrics, 'liveFrom', 'scs_log_live_from'),
     ...figure(metrics, 'archiveBytes', 'scs_archive_bytes'),
     ...figure(metrics, 'chainHeight', 'scs_register_height'),
+    ...(metrics.get('scs_log_in_step') === 0 && { outOfStep: true }),
     ...(metrics.has('scs_agreement_turn') && { proposes: metrics.get('scs_agreement_turn') === master }),
   };
 };

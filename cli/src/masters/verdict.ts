@@ -2,25 +2,29 @@
 import { areOthersLinked, HEARD, type MasterLink } from '@scs/runtime';
 
 export const AWAY = 'MasterAway';
+export const ONE_MAY_FAIL = 'One of three may fail.';
 
 interface JudgedMaster {
   readonly master: number;
   readonly condition: string;
   readonly remote?: true;
+  readonly outOfStep?: true;
 }
 type Masters = readonly JudgedMaster[];
 
 const isFine = ({ condition }: JudgedMaster): boolean => condition === 'fine';
 const numbersOf = (masters: Masters): number[] => masters.map(({ master }) => master);
 
-/** Names the masters that take part, but whose links the verdict had to take on trust. */
-const uncheckedNote = (masters: Masters, links: readonly MasterLink[]): string => {
-  const linksFrom = (master: number): number => links.filter(({ from }) => from === master).length;
-  const silent = numbersOf(masters.filter(isFine)).filter((master) => linksFrom(master) < masters.length - 1);
-  if (silent.length === 0) return '';
-  const named = new Intl.ListFormat('en-GB').format(silent.map(String));
-  const subject = silent.length > 1 ? `masters ${named} report` : `master ${named} reports`;
-  return ` Not all links are checked, because ${subject} none.`;
+const namesOf = (masters: Masters): string =>
+  `${masters.length > 1 ? 'masters' : 'master'} ${new Intl.ListFormat('en-GB').format(numbersOf(masters).map(String))}`;
+
+/** Says which evidence is lacking about the masters that report no fault. */
+const doubtAbout = (masters: Masters, links: readonly MasterLink[]): string | undefined => {
+  const fine = masters.filter(isFine);
+  const outOfStep = fine.filter((one) => one.outOfStep);
+  if (outOfStep.length > 0) return `the register has not confirmed the log of ${namesOf(outOfStep)}`;
+  const silent = fine.filter(({ master }) => links.filter(({ from }) => from === master).length < masters.length - 1);
+  return silent.length > 0 ? `not all links of ${namesOf(silent)} are reported` : undefined;
 };
 
 /** A NetworkPolicy can keep the API server from a master that works. */
@@ -32,9 +36,12 @@ const whileDeciding = (masters: Masters, needed: Masters, links: readonly Master
   const unseen = masters.find((one) => !one.remote && isOnlyOutOfSight(one, links));
   if (unseen)
     return `Master ${unseen.master} does not answer here, but the others hear it. It is not known whether the group can lose one.`;
-  if (!masters.every(isFine)) return 'Two of three take part: one more lost, and nothing is decided.';
-  if (needed.length === 0) return 'One of three may fail.';
-  return `Not all masters hear each other: without master ${numbersOf(needed).join(' or ')}, nothing is decided.`;
+  const doubt = doubtAbout(masters, links);
+  const caveat = doubt ? ` It may be worse, because ${doubt}.` : '';
+  if (!masters.every(isFine)) return `Two of three take part: one more lost, and nothing is decided.${caveat}`;
+  if (needed.length > 0)
+    return `Not all masters hear each other: without master ${numbersOf(needed).join(' or ')}, nothing is decided.${caveat}`;
+  return doubt ? `It is not known whether the group can lose one, because ${doubt}.` : ONE_MAY_FAIL;
 };
 
 /**
@@ -60,5 +67,5 @@ export const verdictOn = (masters: Masters, links: readonly MasterLink[]): strin
     masters.every((other) => other.master === master || isFine(other)) && areOthersLinked(links, master);
   const needed = masters.filter((master) => !doOthersGoOn(master));
   if (needed.length === masters.length) return withoutPair(masters);
-  return `${whileDeciding(masters, needed, links)}${uncheckedNote(masters, links)}`;
+  return whileDeciding(masters, needed, links);
 };

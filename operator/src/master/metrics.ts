@@ -131,6 +131,9 @@ const agreementMetrics = (
     'Height that this master has last read in the register; -1 before the first reading.',
     () => Number(log.registerHeight() ?? -1n),
   );
+  gauge('scs_log_in_step', "1 where the register has just shown this master's last block.", () =>
+    log.isInStep() ? 1 : 0,
+  );
   gauge('scs_agreement_turn', 'Index of the master whose turn it is to propose.', () => log.nextProposer());
   labelled('scs_agreement_condition', '1 for why this master does not take part as it should.', ['code'], (series) => {
     // An empty gas account takes priority, because it causes other warnings and may never produce

@@ -62,7 +62,9 @@ cp partners/genesis.bin .`);
   });
   await west.run(`SEAT=2\n${commandsOf(START, 'the new operator')}`);
   for (const operator of [founder, west])
-    expect(await operator.run(commandsOf('Check your seat', 'each operator'))).toContain('One of three may fail.');
+    await expect
+      .poll(() => operator.run(commandsOf('Check your seat', 'each operator')), POLL)
+      .toContain('One of three may fail.');
 
   await west.run(`SEAT=2\n${commandsOf('Vote', 'one operator')}`);
   await expect.poll(() => founder.run('kubectl get proposal cheaper'), POLL).toContain('1 yes');

@@ -7,6 +7,7 @@ import { basename, join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { forbidden, testApiServer } from '@scs/client/testing/api-server.ts';
 import { symphony } from '../../testing/cli.ts';
+import { links } from '../../testing/master-links.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'scs-doctor-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -32,7 +33,7 @@ const doctor = async (
     events: { items: events },
     apis: { groups: [] },
     'scs-genesis': { data: { 'genesis.bin': genesis } },
-    metrics: `scs_log_height 12\n${metrics}`,
+    metrics: `scs_log_height 12\n${metrics}\n${links()}`,
   };
   await using server = await testApiServer((path) => ({ body: bodies[basename(path)]! }));
   writeFileSync(join(folder, 'kubeconfig'), server.kubeconfig);

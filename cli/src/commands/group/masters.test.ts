@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { forbidden, notFound, testApiServer, type FakeApiResponse } from '@scs/client/testing/api-server.ts';
 import { symphony, type CliRun } from '../../testing/cli.ts';
+import { links } from '../../testing/master-links.ts';
 
 let folder: string;
 beforeAll(() => (folder = mkdtempSync(join(tmpdir(), 'scs-masters-'))));
@@ -27,6 +28,7 @@ const masters = async (
   return await symphony(['masters', '--kubeconfig', file, ...args]);
 };
 const fine = (): FakeApiResponse => ({ body: 'scs_log_height 12\n' });
+const linked = (): FakeApiResponse => ({ body: `scs_log_height 12\n${links()}` });
 const denied = (namespace: string) => (pod: string) =>
   forbidden(
     `pods "${pod}" is forbidden: User "roastery" cannot get resource "pods/proxy" in API group "" in the namespace "${namespace}"`,
@@ -34,7 +36,7 @@ const denied = (namespace: string) => (pod: string) =>
 
 test('looks in scs without -n, then in the namespace of the context', async () => {
   for (const namespace of ['scs', 'retail'])
-    expect(await masters({ [namespace]: fine })).toMatchObject({
+    expect(await masters({ [namespace]: linked })).toMatchObject({
       code: 0,
       out: expect.stringContaining('One of three may fail.'),
       err: '',
@@ -71,8 +73,8 @@ test.each([
   ['heard', 'Master 1 does not answer here, but the others hear it.', true],
   ['refused', 'Two of three take part', false],
 ])('a silent master whose peers report it as %s', async (state, verdict, isPolicyNamed) => {
-  const links = [0, 2].map((from) => `scs_master_link{from="${from}",to="1",state="${state}"} 1\n`);
-  const peer = { body: `scs_log_height 12\n${links.join('')}` };
+  const series = [0, 2].map((from) => `scs_master_link{from="${from}",to="1",state="${state}"} 1\n`);
+  const peer = { body: `scs_log_height 12\n${series.join('')}` };
   const { out, err } = await masters({ scs: (pod) => (pod === 'scs-master-1-0' ? 'hang up' : peer) });
   expect(out).toContain(verdict);
   expect(err.includes('networkPolicy.apiServerFrom')).toBe(isPolicyNamed);

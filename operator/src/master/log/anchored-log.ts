@@ -425,6 +425,9 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   isCurrent(): boolean {
     return this.#health.standing().isCurrent;
   }
+  isInStep(): boolean {
+    return this.#health.isInStep();
+  }
   /** Returns whether too few masters take part for a block, as far as this one can tell. */
   isReadOnly(): boolean {
     return this.#health.standing().isReadOnly;

@@ -31,10 +31,15 @@ interface LogHealthOptions {
   readonly logger: Logger;
 }
 
+/** Log and register differ for a moment at every block. */
+const OUT_OF_STEP_MS = 3_000;
+
 export class LogHealth {
   readonly #options: LogHealthOptions;
   #standing = STARTING;
   #loggedCode: string | undefined;
+  /** When the register last showed this master's last block, on the monotonic clock. */
+  #levelAt = -Infinity;
 
   constructor(options: LogHealthOptions) {
     this.#options = options;
@@ -64,6 +69,12 @@ export class LogHealth {
     return this.#standing;
   }
 
+  /** Whether the register has just shown this master's last block. After a restore, a condition takes longer to show. */
+  isInStep(): boolean {
+    const { syncState, clock } = this.#options;
+    return syncState() === 'level' || monotonic(clock) - this.#levelAt < OUT_OF_STEP_MS;
+  }
+
   /** Returns the code that this master reports to its peers. It is empty if all is well. */
   ownCode(): string {
     const problem = this.condition() ?? this.warning();
@@ -80,7 +91,8 @@ export class LogHealth {
   }
 
   trackStanding(): void {
-    const { peerMonitor, clock, onStanding } = this.#options;
+    const { peerMonitor, clock, onStanding, syncState } = this.#options;
+    if (syncState() === 'level') this.#levelAt = monotonic(clock);
     const before = this.#standing;
     const codes = [this.ownCode(), ...peerMonitor.codes()];
     const after = nextStanding(before, { lag: this.#lag(), codes, nowMs: monotonic(clock) });

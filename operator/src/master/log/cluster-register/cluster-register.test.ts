@@ -116,8 +116,12 @@ describe('three masters', () => {
     group.heal();
     await decide(group, 'one');
     await allSay(group, undefined);
+    await until(group, (master) => group.log(master)!.isInStep());
     for (const master of MASTERS) group.loseDisk(master);
     for (const master of MASTERS) group.start(master);
+    // They are ready before a condition shows, but claim no agreement with the register.
+    await until(group, (master) => group.log(master)!.isReady());
+    expect(MASTERS.filter((master) => group.log(master)!.isInStep())).toEqual([]);
     void group.log(0)!.propose(toyCommand('rival'));
     await allSay(group, 'LogBehind');
     expect(group.heights).toEqual([0n, 0n, 0n]);
@@ -132,6 +136,7 @@ describe('three masters', () => {
     await until(group, (master) => group.log(master)!.registerHeight() === 2n);
     group.configMap.slots = backup;
     void group.log(0)!.propose(toyCommand('too early'));
+    await until(group, (master) => !group.log(master)!.isInStep() && !group.log(master)!.condition());
     await allSay(group, 'RegisterBehind');
 
     const recovered = recoveredAt(pilot, group.log(0)!.certificate()!.head);
