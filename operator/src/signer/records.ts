@@ -38,6 +38,8 @@ const Budget = z.object({
   instalments: z.array(z.object({ atMs: z.number(), microRho: z.number() })).optional(),
   /** Budget comes back with the end of an epoch, so just after its date `left` still lacks this much. */
   awaited: z.number().optional(),
+  /** Without a calendar, budget comes back before `renewsAtMs`: at this epoch's end, or at an unknown time if null. */
+  returnsAtMs: z.number().nullable().optional(),
   /** The `base` of the schedules' pool, from which lost shares are fixed again. */
   poolBase: z.number().optional(),
 });

@@ -172,5 +172,7 @@ describe('after a vote', () => {
 test('a renewal that an outage has delayed for a week is still awaited', async () => {
   const [policy, nowMs] = [policyWith(undefined), Date.UTC(2030, 3, 8)];
   const budget = budgetUnder(policy, { usage: 'analytics', whole: 1000, left: 30 }, nowMs);
-  expect(await withAwaited(budget, policy, nowMs, async () => Date.UTC(2030, 2, 31))).toMatchObject({ awaited: 970 });
+  expect(
+    await withAwaited(budget, policy, nowMs, async () => ({ number: 0, start: Date.UTC(2030, 2, 31) })),
+  ).toMatchObject({ awaited: 970 });
 });

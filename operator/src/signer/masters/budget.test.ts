@@ -47,6 +47,21 @@ test.each<[object, string, string | undefined, number, [number, number | undefin
 ])('a renewal is awaited until its epoch ends: %#', async (privacy, now, epochStart, left, expected) => {
   const policy = policyWith(privacy);
   const shown = budgetUnder(policy, { ...AMOUNTS, left }, at(now));
-  const budget = await withAwaited(shown, policy, at(now), async () => (epochStart ? at(epochStart) : undefined));
+  const budget = await withAwaited(shown, policy, at(now), async () =>
+    epochStart ? { number: 0, start: at(epochStart) } : undefined,
+  );
   expect([budget.left, budget.awaited]).toEqual(expected);
+});
+
+test.each([
+  ['the end of the open epoch', 1, 0, 0.25, 0.75],
+  ['the end of the last of three epochs', 3, 4, 0.25, 1.75],
+  ['no time, if that end is overdue', 1, 0, 2, null],
+  ['no time, if only a vote renews', undefined, 0, 0.25, null],
+])('without a calendar, budget returns at %s', async (_, replenishEpochs, number, epochsPassed, epochsLeft) => {
+  const policy = policyWith({ replenishEpochs });
+  const { lengthMs } = policy.epoch;
+  const epoch = { number, start: NOW - epochsPassed * lengthMs };
+  const { returnsAtMs } = await withAwaited(budgetUnder(policy, AMOUNTS, NOW), policy, NOW, async () => epoch);
+  expect(returnsAtMs).toBe(epochsLeft && NOW + epochsLeft * lengthMs);
 });

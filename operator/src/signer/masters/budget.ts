@@ -6,6 +6,7 @@ import { asMicroRho, DAY_MS } from '@scs/protocol/core';
 import { budgetName, nextBudgetTime, periodOf, type Policy } from '@scs/protocol/governance';
 import type { Plan } from '@scs/protocol/plan';
 import type { TaskSpec } from '@scs/protocol/resources';
+import { replenishmentTime } from '@scs/protocol/rules';
 import type { Budget } from '../records.ts';
 import type { GroupClient } from './group.ts';
 
@@ -43,12 +44,17 @@ export const budgetUnder = (
  */
 export const withAwaited = async (
   budget: Budget,
-  { privacy: { yearlyLimit: limit }, epoch }: Policy,
+  policy: Policy,
   nowMs: number,
-  readEpochStartMs: () => Promise<number | undefined>,
+  readOpenEpoch: () => Promise<{ readonly number: number; readonly start: number } | undefined>,
 ): Promise<Budget> => {
-  if (!limit) return budget;
-  const epochStartMs = (await readEpochStartMs()) ?? nowMs - epoch.lengthMs;
+  const { yearlyLimit: limit, replenishEpochs } = policy.privacy;
+  const epoch = (limit ?? replenishEpochs) ? await readOpenEpoch() : undefined;
+  if (!limit) {
+    const dueMs = epoch && replenishmentTime(epoch, policy);
+    return { ...budget, returnsAtMs: dueMs !== undefined && dueMs > nowMs ? dueMs : null };
+  }
+  const epochStartMs = epoch?.start ?? nowMs - policy.epoch.lengthMs;
   if (nextBudgetTime(limit, epochStartMs) > nowMs) return budget;
   const { whole, left, instalments = [] } = budget;
   const isSamePeriod = periodOf(limit, epochStartMs) === periodOf(limit, nowMs);

@@ -5,7 +5,7 @@
  * A question is one spec of an unsigned Task. Its steps are signed Tasks: first those that find
  * keys or bounds, if any are needed, and then the one that answers.
  */
-import { openEpochStartMs, rulesInForce } from '@scs/client/cluster';
+import { openEpoch, rulesInForce } from '@scs/client/cluster';
 import { ignoring, ScsError } from '@scs/client/core';
 import { plannerOf, signManifest, type EarlierTasks, type PlanOptions } from '@scs/client/submit';
 import { checkQuorum, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
@@ -222,7 +222,7 @@ export const quoteOf = async (
   });
   const { quote, signedAtMs } = planning;
   const current = (budget: Budget, policy: Policy): Promise<Budget> =>
-    withAwaited(budget, policy, signedAtMs, () => openEpochStartMs(group.settings));
+    withAwaited(budget, policy, signedAtMs, () => openEpoch(group.settings));
   if (!quote) {
     const { microRho, budget, policy, vaults, task } = signed!;
     const obstacle = absence(vaults, task.spec.coordination.quorum);

@@ -41,6 +41,9 @@ describe('a scheduled run', () => {
   test.each<[Partial<Share>, Partial<Budget>, string]>([
     [{}, { left: 49 }, `${PLUGIN} It waits until ${RENEWAL}.`],
     [{}, { left: 49, instalments: [] }, `${PLUGIN} It waits until ${RENEWAL}.`],
+    [{}, { left: 49, returnsAtMs: day(2) }, `${PLUGIN} It waits until 2030-01-03T00:00:00Z.`],
+    [{}, { left: 49, returnsAtMs: null }, `${PLUGIN} It waits until the masters renew the budget.`],
+    [UNPAID, { left: 49, returnsAtMs: day(2) }, `It waits until ${RENEWAL}.`],
     [UNPAID, { left: 49 }, `It waits until ${RENEWAL}.`],
     [{ isAhead: true }, inTwoParts(49), `${LATER} It waits until 2030-01-06T00:00:00Z.`],
     [{}, { left: 49, awaited: 1 }, 'It waits for the renewal that is due.'],

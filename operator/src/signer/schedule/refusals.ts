@@ -11,7 +11,11 @@ import type { Allocation } from './shares.ts';
 
 const RAISE = "raise limits.scheduledPercent in the signer's chart";
 
-const nextBudgetMs = ({ budget, pool }: Allocation): number => budget.instalments?.[0]?.atMs ?? pool.untilMs;
+/** Says when more budget comes. */
+const nextBudgetText = ({ budget: { instalments, returnsAtMs }, pool }: Allocation): string =>
+  returnsAtMs === null
+    ? 'the masters renew the budget'
+    : rfc3339(returnsAtMs ?? instalments?.[0]?.atMs ?? pool.untilMs);
 
 const namesEpsilon = (task: AppliedTask): boolean => costOf(task).epsilon !== undefined;
 const budgetField = (task: AppliedTask): string => `spec.privacy.${namesEpsilon(task) ? 'epsilon' : 'budget'}`;
@@ -53,7 +57,7 @@ export const scheduleRefusal = (
   if (microRho > leftFor(share, allocation)) {
     const left = `${takes}, and ${shareText(leftFor(share, allocation), budget.whole)} is left for it.`;
     if (budget.awaited) return new Delay('ScheduleLimitReached', `${left} It waits for the renewal that is due.`);
-    const until = `It waits until ${rfc3339(nextBudgetMs(allocation))}.`;
+    const until = `It waits until ${isUnpaid ? rfc3339(pool.untilMs) : nextBudgetText(allocation)}.`;
     return new Delay('ScheduleLimitReached', [left, !isUnpaid && spentBy(share), until].filter(Boolean).join(' '));
   }
   const others = holdings.filter((one) => one.share !== share);
@@ -86,7 +90,7 @@ export const heldBackRefusal = (task: AppliedTask, microRho: number, allocation:
   const advice = percent > 0 ? `, unless you set ${budgetField(task)} to ${amount} or less` : '';
   return new Delay(
     'BudgetHeldBack',
-    `This takes ${shareOfBudget(microRho, budget)}. Of the ${shareText(budget.left, budget.whole)} that is left, ${shareText(Math.min(held, budget.left), budget.whole)} is held back for the schedules of ${holders}. It waits until ${rfc3339(nextBudgetMs(allocation))}${advice}.`,
+    `This takes ${shareOfBudget(microRho, budget)}. Of the ${shareText(budget.left, budget.whole)} that is left, ${shareText(Math.min(held, budget.left), budget.whole)} is held back for the schedules of ${holders}. It waits until ${nextBudgetText(allocation)}${advice}.`,
   );
 };
 

@@ -67,7 +67,10 @@ export class CalendarMasters extends FakeMasters {
     const quote = await super.quote(task, record);
     const nowMs = this.#clock.now();
     const epochStartMs = nowMs - ((nowMs - RENEWAL_LAG_MS) % DAY_MS);
-    return { ...quote, budget: await withAwaited(quote.budget, this.#policy, nowMs, async () => epochStartMs) };
+    return {
+      ...quote,
+      budget: await withAwaited(quote.budget, this.#policy, nowMs, async () => ({ number: 0, start: epochStartMs })),
+    };
   }
 
   override async send(step: Step): Promise<string | undefined> {

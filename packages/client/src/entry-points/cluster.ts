@@ -14,7 +14,7 @@ export {
 } from '../chain/ledger.ts';
 export { findGenesis, loadGenesis, type FoundGenesis } from '../genesis/find-genesis.ts';
 export { policyInForce, rulesInForce, withCatalogueHint, type RulesInForce } from '../governance/in-force.ts';
-export { certifiedPolicy, checkCertified, openEpochStartMs, versionsInForce } from '../governance/policy.ts';
+export { certifiedPolicy, checkCertified, openEpoch, versionsInForce } from '../governance/policy.ts';
 export { describeCause, ServerFailure } from '../kube-errors.ts';
 export { apiCaller, connect, MAX_TASKS, requestClusterObject, taskName, type KubeAccess } from '../kube/client.ts';
 export { kubeConfig, Kubeconfig, ownKubeConfig } from '../kubeconfig/kubeconfig.ts';
@@ -23,6 +23,7 @@ export {
   hasClusterOption,
   hasGenesisOption,
   isOffline,
+  askCluster,
   tryCluster,
   tryFindGenesis,
   withShortTimeout,

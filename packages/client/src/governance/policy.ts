@@ -78,10 +78,10 @@ export const certifiedPolicy = async (settings: Settings, genesis: Genesis, want
   return decodeRecord('policy', proof.value);
 };
 
-const Epochs = z.object({ items: z.array(z.object({ spec: z.object({ start: z.string() }) })) });
+const Epochs = z.object({ items: z.array(z.object({ spec: z.object({ number: z.int(), start: z.string() }) })) });
 
-/** The start of the open epoch, on one master's word. Returns undefined if none is shown. Throws ScsError. */
-export const openEpochStartMs = async (settings: Settings): Promise<number | undefined> => {
+/** The open epoch, on one master's word. Returns undefined if none is shown. Throws ScsError. */
+export const openEpoch = async (settings: Settings): Promise<{ number: number; start: number } | undefined> => {
   const { items } = await requestClusterObject(settings, 'the open epoch', Epochs, (api) =>
     api.listClusterCustomObject({
       group: GROUP,
@@ -90,5 +90,6 @@ export const openEpochStartMs = async (settings: Settings): Promise<number | und
       fieldSelector: 'status.state=Open',
     }),
   );
-  return items.length === 0 ? undefined : Math.max(...items.map(({ spec }) => Date.parse(spec.start)));
+  const [newest] = items.map(({ spec }) => spec).toSorted((a, b) => b.number - a.number);
+  return newest && { number: newest.number, start: Date.parse(newest.start) };
 };
