@@ -4,7 +4,7 @@
  */
 import type { Policy } from '@scs/protocol/governance';
 import type { Table } from '@scs/protocol/sql';
-import { connect, findGenesis, isOffline, rulesInForce, tryCluster, type RulesInForce } from '@scs/client/cluster';
+import { askCluster, connect, findGenesis, isOffline, rulesInForce, type RulesInForce } from '@scs/client/cluster';
 import { keysIfGiven } from '@scs/client/core';
 import { domainObject, shownTable, withOwnColumns, type ShownTable } from '@scs/client/sql';
 import { catalogueOption } from '../genesis/catalogue-file.ts';
@@ -25,7 +25,7 @@ export const catalogueInUse = async (invocation: Invocation<'catalogue'>): Promi
 
 export const withVaults = async (invocation: Invocation, table: Table, inUse: CatalogueInUse): Promise<ShownTable> => {
   const asks = inUse.policy !== undefined && !isOffline(invocation);
-  const places = asks ? await tryCluster(invocation, (kube) => kube.vaultSlots(domainObject(table))) : undefined;
+  const places = asks ? await askCluster(invocation, inUse, (kube) => kube.vaultSlots(domainObject(table))) : undefined;
   const shown = shownTable(table, places, inUse);
   return withOwnColumns(shown, places, keysIfGiven(invocation), invocation.now(), inUse.policy);
 };

@@ -34,7 +34,7 @@ import type { FitQuote, TrainingQuote } from './fit/quote.ts';
 import { fitOfProof } from './fit/task-fit.ts';
 import { connect, taskName, type KubeAccess } from './kube/client.ts';
 import { pinned } from './kube/pinned.ts';
-import { tryCluster } from './genesis/optional-cluster.ts';
+import { askCluster } from './genesis/optional-cluster.ts';
 import { withOwnColumns } from './permissions/ruled-table.ts';
 import { queryAnswer } from './spec-query/answer.ts';
 import { noTableError, sqlResultTable } from './result-table.ts';
@@ -164,10 +164,11 @@ export class Session {
   }
 
   async tables(): Promise<ShownTable[]> {
-    const { catalogue, policy } = await this.rules();
+    const rules = await this.rules();
+    const { catalogue, policy } = rules;
     return Promise.all(
       tablesOf(catalogue).map(async (table) => {
-        const places = await tryCluster(this.#settings, (kube) => kube.vaultSlots(domainObject(table)));
+        const places = await askCluster(this.#settings, rules, (kube) => kube.vaultSlots(domainObject(table)));
         const shown = shownTable(table, places, { catalogue, policy });
         return withOwnColumns(shown, places, keysIfGiven(this.#settings), this.#settings.now(), policy);
       }),

@@ -111,7 +111,7 @@ catalogue and policy are those of that file.`,
     const planned = await resolveSpec(invocation, spec, genesis, options);
 
     const asksCluster = !invocation.text('vaults') && !isOffline(invocation);
-    const vaults = asksCluster ? await fetchAvailability(invocation, spec, planned) : undefined;
+    const vaults = asksCluster ? await fetchAvailability(invocation, { isCurrent: false }, spec, planned) : undefined;
     // --vaults describes other Vaults than those of the quote.
     const warnings = quote?.warnings.filter(({ code }) => !options.sizeBands || isStatementNote(code)) ?? [];
     const resolved = withNotesOf(

@@ -1,7 +1,7 @@
 /** `sql`: asks statements and prints their answers. */
 import { distinctNotes } from '@scs/protocol/core';
 import { requireKeys, UsageError, withTexts } from '@scs/client/core';
-import { isOffline, tryCluster } from '@scs/client/cluster';
+import { askCluster, isOffline } from '@scs/client/cluster';
 import {
   checkCost,
   checkVaults,
@@ -74,15 +74,17 @@ const successLine = (statementCount: number): string =>
 
 /** `--check` plans the statements, and asks nothing. */
 const check = async (invocation: Given, source: SqlSource, format: string): Promise<void> => {
-  const [{ catalogue, policy }, postgres] = await Promise.all([catalogueInUse(invocation), loadPostgres()]);
+  const [inUse, postgres] = await Promise.all([catalogueInUse(invocation), loadPostgres()]);
+  const { catalogue, policy } = inUse;
   const planned = planReport(source, catalogue, postgres, todayOption(invocation));
   const seesVaults = policy !== undefined && !isOffline(invocation);
-  const placement = seesVaults ? await tryCluster(invocation, (kube) => placementOf(planned, kube)) : undefined;
+  const placement = seesVaults ? await askCluster(invocation, inUse, (kube) => placementOf(planned, kube)) : undefined;
   const report = await placedReport(planned, placement, catalogue);
   const { statements, table, join } = report;
   checkCost(report);
   const terms = termsOf(askOptions(invocation), undefined, report);
-  if (table && policy && seesVaults) await tryCluster(invocation, (kube) => checkVaults(report, policy, terms, kube));
+  if (table && policy && seesVaults)
+    await askCluster(invocation, inUse, (kube) => checkVaults(report, policy, terms, kube));
   if (!policy && join && join.sides.length > 1)
     invocation.err(`No Vault was looked at. A join on ${join.identifier.name} needs two Vaults at least.`);
   for (const warning of distinctNotes(statements.flatMap(({ warnings }) => warnings)))

@@ -60,6 +60,13 @@ describe('signing', () => {
       ({ replies }) => replies.set('*', forbidden('not for you')),
     ],
     ['unseen Vaults', QUERY, NO_VAULT, hideDomain],
+    [
+      'an API server that fails to show the Vaults',
+      QUERY,
+      /etcd is slow/,
+      ({ replies }) =>
+        replies.set('retail.purchase', { status: 504, body: { kind: 'Status', message: 'etcd is slow' } }),
+    ],
   ])('is refused for %s', async (_, spec, failure, change) => {
     const { served, sign } = await setUp(spec);
     change?.(served);

@@ -8,7 +8,7 @@ import { connect } from '../kube/client.ts';
 import { failureOf } from '../testing/stubs.ts';
 import { aCluster, aFolder, settingsWith } from '../testing/surroundings.ts';
 import { findGenesis } from './find-genesis.ts';
-import { isOffline, tryCluster, tryFindGenesis } from './optional-cluster.ts';
+import { askCluster, isOffline, tryCluster, tryFindGenesis } from './optional-cluster.ts';
 
 const genesis = aGenesis();
 const MAP = { body: { binaryData: { 'genesis.bin': Buffer.from(encodeGenesis(genesis)).toString('base64') } } };
@@ -58,4 +58,27 @@ test("an optional request does not hide the Vaults' refusal", async () => {
   await expect(
     tryCluster(settings, () => Promise.reject(new ScsError('QuorumUnreachable', 'Too few.'))),
   ).rejects.toThrow('Too few.');
+});
+
+const TOO_SLOW = new ScsError('Interrupted', 'Interrupted.');
+
+test('an optional request says that it timed out or failed, and is silent about a plain no', async () => {
+  const { settings } = await aCluster({ '/failing': { status: 503, body: {} } });
+  const said: string[] = [];
+  const listening = { ...settings, err: (line: string) => void said.push(line) };
+  expect(await tryCluster(listening, (kube) => kube.vaultSlots('unknown'))).toBeUndefined();
+  expect(said).toEqual([]);
+  await tryCluster(listening, () => Promise.reject(TOO_SLOW));
+  await tryCluster(listening, (kube) => kube.vaultSlots('failing'));
+  expect(said).toEqual([expect.stringContaining('did not answer in time'), expect.stringContaining('failed')]);
+});
+
+test('the outage of a cluster that has shown the rules is never taken for no Vaults', async () => {
+  const { settings } = await aCluster({ '/failing': { status: 503, body: {} } });
+  const ask = (work: Parameters<typeof tryCluster>[1]) => askCluster(settings, { isCurrent: true }, work);
+  expect(await ask((kube) => kube.vaultSlots('unknown'))).toBeUndefined();
+  await expect(ask((kube) => kube.vaultSlots('failing'))).rejects.toThrow(ScsError);
+  await expect(ask(() => Promise.reject(new ScsError('ClusterUnreachable', 'No answer.')))).rejects.toThrow(
+    'No answer',
+  );
 });

@@ -30,7 +30,7 @@ import type { Genesis } from '@scs/protocol/governance';
 import { requestClusterObject } from '../kube/client.ts';
 import type { Settings } from '../settings.ts';
 import { ScsError } from '../errors.ts';
-import { ServerFailure } from '../kube-errors.ts';
+import { isOutage } from '../kube/outage.ts';
 import { isOffline, hasClusterOption, hasGenesisOption, withShortTimeout } from '../genesis/optional-cluster.ts';
 import { certifiedPolicy, checkCertified } from './policy.ts';
 import { messageIn } from '../sql/output/tools.ts';
@@ -161,7 +161,7 @@ const TOO_SLOW = 'The API server did not answer in time.';
 
 const outageIn = (problem: ScsError): ScsError | undefined => {
   if (problem.code === 'Interrupted') return new ScsError('ClusterUnreachable', TOO_SLOW);
-  return problem.code === 'ClusterUnreachable' || problem instanceof ServerFailure ? problem : undefined;
+  return isOutage(problem) ? problem : undefined;
 };
 
 /** Warns that the genesis stands in for the rules that could not be read, and says why. */

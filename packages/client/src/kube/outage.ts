@@ -12,6 +12,9 @@ const retryMs = (attempts: number): number => Math.min(2_000, 10 * 2 ** (attempt
 /** An API server that is starting does not know its roles and custom resources yet. */
 const WHILE_STARTING: ReadonlySet<string> = new Set(['Forbidden', 'NotInstalled', 'Refused']);
 
+export const isOutage = (error: ScsError): boolean =>
+  error.code === 'ClusterUnreachable' || error instanceof ServerFailure;
+
 interface OutageOptions extends Pick<Settings, 'signal' | 'now'> {
   /** Is called at the first failure, and then once a minute. */
   readonly onOutage: () => void;
@@ -33,9 +36,8 @@ export const throughOutage = async <T>(request: () => Promise<T>, options: Outag
     } catch (error) {
       if (!(error instanceof ScsError)) throw error;
       const waitedMs = now().getTime() - start;
-      const isAway = error.code === 'ClusterUnreachable' || error instanceof ServerFailure;
       const mayBeStarting = attempt > 1 && waitedMs < MAX_OUTAGE_MS && WHILE_STARTING.has(error.code);
-      if (!isAway && !mayBeStarting) throw error;
+      if (!isOutage(error) && !mayBeStarting) throw error;
       if (waitedMs >= limitMs) throw new ScsError('ClusterUnreachable', withoutKubeconfigAdvice(error));
       if (waitedMs >= remindAtMs) {
         onOutage();

@@ -3,7 +3,7 @@ import { INTRODUCED_IN, noteOf, type Note, type ProtocolFeature } from '@scs/pro
 import { affiliationInGenesis } from '@scs/protocol/governance';
 import { distinctAggregates, unrevisedFaults, type Report } from '@scs/planner';
 import { ScsError } from '../errors.ts';
-import { isOffline, tryCluster } from '../genesis/optional-cluster.ts';
+import { askCluster, isOffline } from '../genesis/optional-cluster.ts';
 import { groupHas } from '../governance/policy.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
 import type { KubeAccess } from '../kube/client.ts';
@@ -30,14 +30,14 @@ export const viewOf = (settings: Settings, rules: Rules, kube: KubeAccess | unde
   has: (feature) => groupHas(kube && settings, rules.genesis, feature),
 });
 
-/** Reads from the cluster, or assumes the Vaults if none answers in time. */
+/** Reads from the cluster, or assumes the Vaults if there is none. */
 export const readOrAssume = async <T>(
   settings: Settings,
   rules: Rules,
   read: (view: GroupView) => Promise<T>,
 ): Promise<T> => {
   const readWith = (kube?: KubeAccess): Promise<T> => read(viewOf(settings, rules, kube));
-  return isOffline(settings) ? readWith() : ((await tryCluster(settings, readWith)) ?? readWith());
+  return isOffline(settings) ? readWith() : ((await askCluster(settings, rules, readWith)) ?? readWith());
 };
 
 /** Explains a threshold above the minimum that was asked for. A minimum of 1 asks for none. */

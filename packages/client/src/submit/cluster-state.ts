@@ -17,7 +17,7 @@ import { domainOf, longestDeadline } from '../task/sign-task.ts';
 import { allowanceOf, estimateBudget, tightestOdometers, type BudgetEstimate } from '../task/budget-estimate.ts';
 import type { PublicOdometer } from '../kube/objects.ts';
 import { certifiedPolicy } from '../governance/policy.ts';
-import { tryCluster } from '../genesis/optional-cluster.ts';
+import { askCluster, tryCluster } from '../genesis/optional-cluster.ts';
 import type { KubeAccess } from '../kube/client.ts';
 import type { ResolvedTask } from './resolve-task.ts';
 import { domainObject } from '../sql/asking/quote-context.ts';
@@ -100,10 +100,11 @@ export const budgetOf = async (
  */
 export const fetchAvailability = (
   settings: Settings,
+  rules: { readonly isCurrent: boolean },
   spec: TaskSpec,
   resolved?: ResolvedTask,
 ): Promise<VaultAvailability | undefined> =>
-  tryCluster(settings, async (kube) => {
+  askCluster(settings, rules, async (kube) => {
     const domains = resolved ? domainsRead(resolved.plan) : [domainOf(spec)];
     const places = await inEachDomain(spec, domains, (domain) => kube.vaultSlots(domainObject({ name: domain })));
     return availabilityOf(

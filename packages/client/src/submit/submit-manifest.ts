@@ -15,7 +15,7 @@ import { fetchAvailability, fetchLongestDeadline } from './cluster-state.ts';
 import { withAvailability, type ResolvedTask } from './resolve-task.ts';
 import { createOrReplace } from './reuse-name.ts';
 import { planManifest, type MissingBounds } from './plan-manifest.ts';
-import { resolveSpec, type PlanOptions } from './plan-options.ts';
+import { resolveSpec, rulesFor, type PlanOptions } from './plan-options.ts';
 
 export interface ManifestToSign {
   /** YAML or JSON. */
@@ -54,15 +54,18 @@ interface SubmitPreview {
 const previewSubmission = async (
   settings: Settings,
   spec: TaskSpec,
-  resolving: Promise<ResolvedTask>,
+  genesis: Genesis,
+  options: PlanOptions,
 ): Promise<SubmitPreview> => {
+  const rules = await rulesFor(settings, genesis, options);
+  let resolved: ResolvedTask;
   try {
-    const resolved = await resolving;
-    return { resolved, vaults: await fetchAvailability(settings, spec, resolved) };
+    resolved = await resolveSpec(settings, spec, genesis, { ...options, rules: () => Promise.resolve(rules) });
   } catch (cause) {
     if (!(cause instanceof ScsError) || cause.code === 'Interrupted') throw cause;
-    return { refusal: cause, vaults: await fetchAvailability(settings, spec) };
+    return { refusal: cause, vaults: await fetchAvailability(settings, rules, spec) };
   }
+  return { resolved, vaults: await fetchAvailability(settings, rules, spec, resolved) };
 };
 
 /** The number that `quorum: all` stands for. Without a cluster it is guessed from the genesis. */
@@ -100,7 +103,7 @@ export const signManifest = async (
   const models = modelsOfManifest(written, file);
   let cachedPreview: Promise<SubmitPreview> | undefined;
   const preview = (spec: TaskSpec): Promise<SubmitPreview> =>
-    (cachedPreview ??= previewSubmission(settings, spec, resolveSpec(settings, spec, genesis, options)));
+    (cachedPreview ??= previewSubmission(settings, spec, genesis, options));
   const task = await signTask({
     yaml,
     file,
