@@ -38,6 +38,7 @@ import type { PayoutsReport, RulesReport, SourcesReport } from '@scs/protocol/re
 import { HelperEnclave } from '@scs/protocol/task';
 import { bindAddress, CodedError, errorCode, sleep, type Logger } from '@scs/runtime';
 import { isPilot } from '@scs/protocol/governance';
+import { replenishEveryIn } from '@scs/protocol/rules';
 import { localAttributes } from './import/local-attributes.ts';
 import { incidentRefusal, IncidentReports } from './permissions/incident-reports.ts';
 import { RequestRefused } from './rights-api/problem.ts';
@@ -55,6 +56,7 @@ import { peekNextJournalHead, ROLLED_BACK_HEALTH, refreshedRollbackRefusal } fro
 import { ConcurrencyLimit, mapped, streamReply, type Streamed } from './stream-reply.ts';
 import { podsOfTask } from './tasks/slice-estimate.ts';
 import { tablesReport } from './tasks/supply.ts';
+import { ownCharges } from './store/budget/odometers.ts';
 
 export interface VaultHealthStatus {
   readonly ready: boolean;
@@ -151,6 +153,9 @@ const healthReply = async (request: HealthRequest, options: ServerOptions): Prom
   // A pilot reports no local attributes, because their coverage has no noise.
   const local = isPilot(options.genesis) ? [] : await localAttributes(store);
   const tables = JSON.stringify(await tablesReport(options));
+  const charges = await store.database.read((sql) =>
+    ownCharges(sql, (usage) => replenishEveryIn(options.manifest, usage)),
+  );
   // Nothing is awaited from here on. Otherwise new sources could seem loaded, and be offered.
   const { ready, reason, message } = isRolledBack ? ROLLED_BACK_HEALTH : health();
   const refused = enforcement?.refusal;
@@ -171,6 +176,7 @@ const healthReply = async (request: HealthRequest, options: ServerOptions): Prom
     payouts: JSON.stringify(options.payouts?.()) ?? '',
     suspended: store.suspensions.submitters,
     tables,
+    charges: encodeCanonical(charges),
     localAttributes: local.length === 0 ? new Uint8Array() : encodeCanonical(local),
   });
 };

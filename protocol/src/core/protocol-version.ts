@@ -18,6 +18,8 @@ export const INTRODUCED_IN = {
   revisedJoins: 11,
   /** A Vault reports its journal's blinded head at fixed times (B8). */
   journalReports: 11,
+  /** An offer carries the Vault's own totals of its charges, which the odometers follow (C5). */
+  ownCharges: 11,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

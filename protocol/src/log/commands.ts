@@ -56,6 +56,19 @@ export const LocalAttribute = z.strictObject({
 });
 export type LocalAttribute = z.infer<typeof LocalAttribute>;
 
+/** A Vault's own total of what tasks have spent on a usage since its last replenishment, in micro-rho (C5). */
+export const OwnCharge = z.strictObject({
+  usage: z.enum(usages),
+  spent: z
+    .bigint()
+    .min(1n)
+    .max(2n ** 63n),
+  /** The masters' highest count of replenishments that the Vault has seen. Absent if it came from another group. */
+  seen: z.int().min(0).exactOptional(),
+});
+export type OwnCharge = z.infer<typeof OwnCharge>;
+export const OwnCharges = z.array(OwnCharge).max(usages.length);
+
 /** The limit holds for all domains of an offer together. */
 export const MAX_OFFERED_FIELDS = 1000;
 /**
@@ -102,6 +115,8 @@ export const VaultOffer = z.strictObject({
     .min(1)
     .max(usages.length)
     .exactOptional(),
+  /** A usage without an entry has spent nothing. Comparisons of offers ignore this field. */
+  charges: OwnCharges.exactOptional(),
   /** The Vault's own query attributes (S3). */
   attributes: z.array(OwnAttribute).min(1).max(32).exactOptional(),
   /**

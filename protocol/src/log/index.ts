@@ -18,6 +18,8 @@ export {
   MAX_OFFERED_FIELDS,
   MAX_TASK_BYTES,
   VaultAnswer,
+  OwnCharges,
+  type OwnCharge,
   VaultOffer,
   MAX_COMMAND_BYTES,
 } from './commands.ts';

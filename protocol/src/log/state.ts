@@ -12,7 +12,7 @@ import type { Seat } from '../governance/seat.ts';
 import type { CanonicalAttribute, Catalogue, Domain, QueryAttribute } from '../catalogue/catalogue.ts';
 import type { Actor } from '../governance/genesis.ts';
 import type { SignedChips } from '../governance/membership.ts';
-import type { VaultOffer } from './commands.ts';
+import type { OwnCharge, VaultOffer } from './commands.ts';
 import { decodeTrusted, encodeCanonical } from '../core/encoding/canonical.ts';
 import { fromHex } from '../core/encoding/bytes.ts';
 import { MerkleMap } from '../core/merkle.ts';
@@ -51,8 +51,10 @@ export interface MetaRecord {
   /** The last decided reading of the chain (K2). */
   readonly chain: { readonly ledgerVersion: bigint; readonly time: number; readonly settled: bigint } | null;
 }
-export interface VaultRecord extends VaultOffer {
+export interface VaultRecord extends Omit<VaultOffer, 'charges'> {
   readonly registeredAt: bigint;
+  /** The part of the Vault's own charges that no odometer had at its registration (C5). */
+  readonly uncounted?: readonly Required<OwnCharge>[];
   /** The height at which its enterprise reported it deleted. A new registration restores it. */
   readonly removedAt?: bigint;
   /** The heights at which it missed a task's answer window or grace, and at which it came back. */

@@ -6,7 +6,13 @@ export { specProblem } from './admission/task-spec.ts';
 export { apply, applyBlock, nextCommands, simulateProposal } from './apply.ts';
 export { consentStates, useRefusal, type ConsentEntry } from './budget/consent.ts';
 export { odometerOf, subjectLimit, vaultLimit, wholeMicroRho, type OdometerKey } from './budget/odometer.ts';
-export { ownReplenishments, replenishments, replenishmentText, replenishmentTime } from './budget/replenishment.ts';
+export {
+  ownReplenishments,
+  replenishEveryIn,
+  replenishments,
+  replenishmentText,
+  replenishmentTime,
+} from './budget/replenishment.ts';
 export { slotsIn, type DomainSlot } from './budget/slots.ts';
 export { budgetShareOfVault } from './budget/vault-share.ts';
 export { hasClosed } from './challenges/lifecycle.ts';

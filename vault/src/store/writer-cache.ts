@@ -11,11 +11,12 @@ import { isJournalLost } from './journaling/replay.ts';
 import type { Sql } from './database/database.ts';
 import { EMPTY_JOURNAL_HEAD } from '../journal/chain.ts';
 import { journalHead } from './journaling/table.ts';
+import { odometers } from './budget/odometers.ts';
 import { latestSteps } from './budget/cohorts.ts';
 import { highestCharges, lastReservations } from './budget/ledger.ts';
 import { BloomFilter } from './database/bloom-filter.ts';
 import { QuotaUses } from './budget/quota-uses.ts';
-import { domainsOfReadSet, sourcesOfReadSet } from './snapshots/read-set.ts';
+import { sourcesOfReadSet } from './snapshots/read-set.ts';
 import { reservationOf, reservationOfTask, type Reservation } from './budget/reservations.ts';
 import { allRecordVersions } from './records.ts';
 import { SubjectSets } from './subject-sets.ts';
@@ -55,7 +56,7 @@ export class WriterCache {
   readonly #nonces = new Set<string>();
   /** The tasks and nonces of finished reservations. */
   readonly #endedFilter = new BloomFilter();
-  readonly #odometers = new Map<string, bigint>();
+  #odometers = new Map<string, bigint>();
   readonly #tasksWithOutput = new Set<string>();
   /** The last committed state of the tasks that the current transaction changes. */
   readonly #committedStates = new Map<string, CachedTask>();
@@ -75,20 +76,12 @@ export class WriterCache {
     await cache.catchUp(sql);
     cache.#highestCharges = await highestCharges(sql);
     cache.#lastReservations = await lastReservations(sql);
-    await cache.#loadOdometers(sql);
+    cache.#odometers = await odometers(sql);
     for (const row of await sql.rows('SELECT * FROM reservations WHERE NOT ended ORDER BY id'))
       cache.#add(reservationOf(row));
     for (const row of await sql.rows('SELECT task FROM outputs')) cache.#tasksWithOutput.add(String(row['task']));
     await cache.#loadEnded(sql);
     return cache;
-  }
-  async #loadOdometers(sql: Sql): Promise<void> {
-    const sums = await sql.rows(
-      `SELECT usage, domain, sum(CASE state WHEN 'reserved' THEN ask ELSE used END)::BIGINT AS sum FROM reservations r
-         WHERE state <> 'released' AND NOT EXISTS (SELECT 1 FROM former_reservations f WHERE f.id = r.id) GROUP BY usage, domain`,
-    );
-    for (const row of sums)
-      this.#advanceOdometer({ usage: String(row['usage']), domain: String(row['domain']) }, row['sum'] as bigint);
   }
   async #loadEnded(sql: Sql): Promise<void> {
     let after = -1n;
@@ -133,16 +126,9 @@ export class WriterCache {
     const sql = await flushed();
     return sql.hasRows('reservations WHERE submitter = $submitter AND nonce = $nonce', { submitter, nonce });
   }
-  /**
-   * Returns this Vault's public odometer for a usage and domain (B4): the total that its tasks
-   * reserved or used since the last replenishment, whoever was eligible. It bounds every subject's
-   * privacy loss there, and anyone can compute it from the tasks. If `domain` is a read set of
-   * several domains, the highest odometer counts.
-   */
-  odometer(usage: string, domain: string): bigint {
-    return domainsOfReadSet(domain)
-      .map((name) => this.#odometers.get(`${usage} ${name}`) ?? 0n)
-      .reduce((max, next) => (next > max ? next : max));
+  /** This Vault's public odometer for a usage, over all tables (B4). It bounds every subject's privacy loss. */
+  odometer(usage: string): bigint {
+    return this.#odometers.get(usage) ?? 0n;
   }
   hasOutput(task: string): boolean {
     return this.#tasksWithOutput.has(task);
@@ -163,7 +149,7 @@ export class WriterCache {
   noteConsent(): void {
     this.#consentsAt = this.head.sequence;
   }
-  /** No subject is charged more than this for the usage. It follows from public figures alone. */
+  /** No subject is charged more than this for the usage. It may come from a ledger, so it refuses nothing. */
   highestCharge(usage: string): bigint {
     return this.#highestCharges.get(usage) ?? 0n;
   }
@@ -252,12 +238,8 @@ export class WriterCache {
     this.#endedFilter.add(taskKey(ended.task));
     this.#endedFilter.add(nonceKey(nonceOf(ended)));
   }
-  #advanceOdometer({ usage, domain }: Pick<Reservation, 'domain'> & { readonly usage: string }, by: bigint): void {
-    for (const name of domainsOfReadSet(domain))
-      this.#odometers.set(`${usage} ${name}`, this.odometer(usage, name) + by);
-  }
   #charge(reservation: Reservation, by: bigint): void {
-    this.#advanceOdometer(reservation, by);
+    this.#odometers.set(reservation.usage, this.odometer(reservation.usage) + by);
     this.#highestCharges.set(reservation.usage, this.highestCharge(reservation.usage) + by);
   }
 }

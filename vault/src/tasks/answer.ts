@@ -6,7 +6,7 @@ import { percentText } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { ruleFor } from '@scs/protocol/resources';
 import type { TaskRecord } from '@scs/protocol/task';
-import { replenishmentText, questionOf } from '@scs/protocol/rules';
+import { replenishEveryIn, replenishmentText, questionOf } from '@scs/protocol/rules';
 import { CodedError, type Logger } from '@scs/runtime';
 import { partOf } from '../masters/duty.ts';
 import { cachedRollbackRefusal } from '../masters/rollback-check.ts';
@@ -50,9 +50,6 @@ class AnswerPostponed extends CodedError<string> {}
 
 const refusedAnswer = (reason: Refusal): ReservationAnswer => ({ kind: 'refused', ...reason });
 
-const replenishEveryOf = ({ plan }: TaskRecord, { manifest }: AnswerContext): number =>
-  manifest.limits.find(({ usage }) => usage === plan!.usage)?.replenishEvery ?? 1;
-
 /** Reserves budget for a task, or refuses it. Returns undefined if no answer is to be sent. */
 export const decideAnswer = async (
   record: TaskRecord,
@@ -71,7 +68,7 @@ export const decideAnswer = async (
   const kept = await store.keptColumns(plan);
   if (typeof kept === 'string') return refusedAnswer(refusal('FeaturesUnknown', kept));
 
-  const every = replenishEveryOf(record, context);
+  const every = replenishEveryIn(context.manifest, plan.usage);
   const isRecent = (record.history[0]?.time ?? 0) > performance.timeOrigin;
   // A successor from another group must also learn of a count of 0.
   if (record.replenished || context.manifest.predecessor !== undefined)
@@ -169,16 +166,10 @@ const refuseIfFull = (error: unknown): Refusal & { readonly ok: false } => {
   return { ok: false, code: error.code, message };
 };
 
-/**
- * Says why the masters' next renewal, or one that the Domain shows, may bring no budget here (C5).
- * The Vault keeps no earlier `replenishEvery`, so it can't tell whether its owner has changed it.
- */
+/** Says why the masters' next renewal may bring no budget here (C5). */
 const renewalNotes = (renewals: number, every: number): readonly string[] => {
   const skipped = every - 1 - (renewals % every);
-  return [
-    ...(skipped > 0 ? [`This Vault follows one in ${every} renewals, and skips the next ${skipped}`] : []),
-    ...(renewals > 0 ? ["A Domain can show a renewal too early if the Vault's owner has changed replenishEvery"] : []),
-  ];
+  return skipped > 0 ? [`This Vault follows one in ${every} renewals, and skips the next ${skipped}`] : [];
 };
 
 /** Puts the store's reason for not reserving into words for the submitter. */
@@ -197,6 +188,6 @@ const explainFailure = async (
   const asked = percentText(microRho, limit);
   const left = percentText(failure.left > 0n ? failure.left : 0n, limit);
   const shortage = `the task takes ${asked} of this Vault's budget for ${usage}, and ${left} is left: ask for a smaller epsilon, or wait: budgets ${replenishmentText(record.epoch, policy)}`;
-  const notes = renewalNotes(record.replenished ?? 0, replenishEveryOf(record, context));
+  const notes = renewalNotes(record.replenished ?? 0, replenishEveryIn(context.manifest, usage));
   return refusal(failure.code, [shortage, ...notes].join('. '));
 };

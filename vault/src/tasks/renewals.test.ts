@@ -1,12 +1,15 @@
 /** The masters' odometer against the Vault's ledger when the owner changes `replenishEvery` (B2, C5). */
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { odometerOf, replenishments } from '@scs/protocol/rules';
 import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
+import { soak } from '@scs/protocol/testing/long-run.ts';
 import { aPolicyWith } from '@scs/protocol/testing/privacy/shared-noise.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
+import { ownCharges } from '../store/budget/odometers.ts';
 import { aGroup, manifestOf, OURS } from '../testing/a-group.ts';
 import { bought, DOMAIN, granted } from '../testing/a-store.ts';
 import { aFilledStore } from '../testing/store-for-test.ts';
@@ -24,13 +27,8 @@ const aStore = async () => (await aFilledStore([bought('ann')], [granted('ann')]
  */
 type Step = number | 'renewal' | 'spends' | 'tooLarge' | 'unapproved';
 
-test.each<[string, readonly Step[], number]>([
-  ['unchanged', [2, 'spends', 'renewal', 'tooLarge', 'renewal'], 0],
-  ['raised', [1, 'spends', 'renewal', 3, 'renewal', 'renewal'], 0],
-  ['lowered', [3, 'spends', 'renewal', 1], 0],
-  ['lowered after a task since the renewal', [3, 'spends', 'renewal', 'tooLarge', 1], 1],
-  ['raised after a task that did not reach the ledger', [1, 'spends', 'renewal', 'unapproved', 3], 2],
-])('C5: a Vault has the budget that its Domain shows by its next own renewal: %s', async (_, steps, lag) => {
+/** Runs the steps on the masters' rules and on a store, and compares their budgets. Returns the spent amount. */
+const compare = async (steps: readonly Step[]): Promise<bigint> => {
   const world = World.ready(aGenesis({ policy }));
   const store = await aStore();
   let every = 1;
@@ -40,44 +38,60 @@ test.each<[string, readonly Step[], number]>([
       every = step;
       const revision = world.state.must('vault', OURS).revision + 1;
       const journal = world.state.must('journal', OURS);
-      world.block(
-        registerCommand(world, anOffer(OURS, { revision, journal, limits: [{ usage, replenishEvery: every }] })),
-      );
+      const charges = await store.database.read((sql) => ownCharges(sql, () => every));
+      const limits = [{ usage, replenishEvery: every } as const];
+      world.block(registerCommand(world, anOffer(OURS, { revision, journal, limits, charges })));
     } else if (step === 'renewal') {
       world.advance(aPolicy().epoch.lengthMs);
       world.observe();
     } else {
       const task = world.submit(aTask());
+      if (!world.task(task).parts.some(({ vault }) => vault === OURS) || world.task(task).state !== 'resolving') return;
       if (step !== 'unapproved') await follow();
       if (step !== 'spends') return world.refuse(task, OURS);
       const { microRho } = world.runTo(task, 'verifying').plan!;
-      await store.reserve({ ...TERMS, task, nonce: task, ask: microRho });
+      expect(await store.reserve({ ...TERMS, task, nonce: task, ask: microRho })).toMatchObject({ ok: true });
       await store.commit(task, microRho, 1n);
     }
   };
-  const leftInVault = async () => {
-    await follow();
-    const outcome = await store.reserve({ ...TERMS, task: 'probe', nonce: 'probe', ask: LIMIT + 1n });
-    return 'left' in outcome ? outcome.left : undefined;
-  };
 
   for (const step of steps) await take(step);
-  const key = { vault: OURS, usage, domain: 'retail.purchase' } as const;
-  expect(odometerOf(world.state, key, LIMIT, policy)).toMatchObject({ spent: 0n, reserved: 0n });
-  for (let waited = 0; waited < lag; waited++) {
-    expect(await leftInVault()).toBe(375_000n);
-    await take('renewal');
-  }
-  expect(await leftInVault()).toBe(LIMIT);
+  await follow();
+  const outcome = await store.reserve({ ...TERMS, task: 'probe', nonce: 'probe', ask: LIMIT + 1n });
+  const { spent, reserved } = odometerOf(world.state, { vault: OURS, usage, domain: DOMAIN }, LIMIT, policy);
+  expect(outcome).toMatchObject({ left: LIMIT - spent - reserved });
+  return spent;
+};
+
+test.each<[string, readonly Step[], bigint]>([
+  ['unchanged', [2, 'spends', 'renewal', 'tooLarge', 'renewal'], 0n],
+  ['raised', [1, 'spends', 'renewal', 3], 125_000n],
+  ['raised, at its next renewal', [1, 'spends', 'renewal', 3, 'renewal', 'renewal'], 0n],
+  ['lowered', [3, 'spends', 'renewal', 1], 0n],
+  ['lowered after a task since the renewal', [3, 'spends', 'renewal', 'tooLarge', 1], 125_000n],
+  ['the same, with more spent and another offer', [3, 'spends', 'renewal', 'tooLarge', 1, 'spends', 1], 250_000n],
+  ['the same, at its next renewal', [3, 'spends', 'renewal', 'tooLarge', 1, 'renewal'], 0n],
+  ['raised after a task that did not reach the ledger', [1, 'spends', 'renewal', 'unapproved', 3], 125_000n],
+  ['raised and lowered again', [1, 'spends', 'renewal', 'unapproved', 3, 1], 0n],
+])('C5: a Domain shows the budget that its Vault has: %s', async (_, steps, spent) =>
+  expect(await compare(steps)).toBe(spent),
+);
+
+test('C5: a Domain shows the budget that its Vault has after any history', async () => {
+  const step = fc.constantFrom<Step>(1, 2, 3, 'renewal', 'renewal', 'spends', 'tooLarge', 'unapproved');
+  const history = fc.array(step, { minLength: 5, maxLength: 10 });
+  await fc.assert(
+    fc.asyncProperty(history, async (steps) => void (await compare(steps))),
+    { seed: 1, numRuns: soak({ short: 5, long: 60 }) },
+  );
 });
 
-const CAUSE = ". A Domain can show a renewal too early if the Vault's owner has changed replenishEvery";
 test.each([
   { every: 1, replenished: 0, ending: '' },
-  { every: 1, replenished: 4, ending: CAUSE },
+  { every: 1, replenished: 4, ending: '' },
   { every: 3, replenished: 0, ending: '. This Vault follows one in 3 renewals, and skips the next 2' },
-  { every: 3, replenished: 4, ending: `. This Vault follows one in 3 renewals, and skips the next 1${CAUSE}` },
-  { every: 3, replenished: 5, ending: CAUSE },
+  { every: 3, replenished: 4, ending: '. This Vault follows one in 3 renewals, and skips the next 1' },
+  { every: 3, replenished: 5, ending: '' },
 ])('C5: following one in $every, its refusal after $replenished renewals says how long to wait', async (row) => {
   const { every, replenished, ending } = row;
   const store = await aStore();

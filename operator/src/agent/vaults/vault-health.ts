@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { decodeCanonical } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
-import { LocalAttribute } from '@scs/protocol/log';
+import { LocalAttribute, OwnCharges } from '@scs/protocol/log';
 import { PayoutsReport, RestoreOutcome, RulesReport, SourcesReport, TablesReport } from '@scs/protocol/resources';
 import {
   authoritiesFor,
@@ -55,6 +55,7 @@ export const vaultHealth = (caller: Caller, log: { readonly debug: (facts: objec
         noiseKeyCommitment,
         journal: { sequence: reply.journalSequence, head: reply.journalHead },
         localAttributes: localAttributesOf(reply.localAttributes),
+        charges: reply.charges.length > 0 ? OwnCharges.parse(decodeCanonical(reply.charges)) : undefined,
         lastBackupTime: reply.lastBackupTime?.slice(0, 32),
         lastRestore: reply.lastRestore ? RestoreOutcome.parse(JSON.parse(reply.lastRestore)) : undefined,
         sources: reply.sources ? SourcesReport.parse(JSON.parse(reply.sources)) : undefined,

@@ -1,5 +1,5 @@
 /** The facts from which the agent decides a Vault's status and its registration. */
-import type { LocalAttribute, VaultRecord } from '@scs/protocol/log';
+import type { LocalAttribute, OwnCharge, VaultRecord } from '@scs/protocol/log';
 import type {
   PayoutsReport,
   RestoreOutcome,
@@ -24,6 +24,7 @@ export interface VaultHealth extends EnforcementReport {
   readonly journal: { readonly sequence: bigint; readonly head: string };
   /** The local attributes that the mappings of its sources provide (S3). */
   readonly localAttributes?: readonly LocalAttribute[];
+  readonly charges?: readonly OwnCharge[] | undefined;
   /** An RFC 3339 time. It is empty without a backup, and undefined if backups cannot be listed. */
   readonly lastBackupTime?: string | undefined;
   readonly lastRestore?: RestoreOutcome | undefined;
@@ -47,6 +48,8 @@ export interface VaultInput {
   readonly certified: VaultRecord | undefined;
   /** False if no master answers, in which case `certified` is meaningless. */
   readonly mastersReachable: boolean;
+  /** The version of the masters' rules in force. */
+  readonly protocolVersion?: number | undefined;
   readonly mastersReadOnly?: boolean | undefined;
   /** Present while a master reports an open recovery. It is in seconds. */
   readonly recoveryRipensAt?: number | undefined;

@@ -1,4 +1,5 @@
 /** A Vault's offer: the part of its manifest that it registers with the masters (rules C5, N3). */
+import { versionHas } from '@scs/protocol/core';
 import type { VaultOffer } from '@scs/protocol/log';
 import { permittedActors, VaultSpec, type Matching } from '@scs/protocol/resources';
 import { sameOffer, wholeMicroRho } from '@scs/protocol/rules';
@@ -26,7 +27,7 @@ export const sealedRules = ({ vault, health }: VaultInput): VaultOffer['rules'] 
  * - somebody registered the Vault with a stolen key.
  */
 export const offerOf = (
-  { vault, enterprise, certified, unenforced }: JudgedInput,
+  { vault, enterprise, certified, unenforced, protocolVersion = 0 }: JudgedInput,
   health: VaultHealth,
   rules: VaultOffer['rules'],
   imported: ImportedFacts = {},
@@ -47,6 +48,7 @@ export const offerOf = (
     revision: certified?.revision ?? 0,
     journal: health.journal,
     ...(limits.length > 0 && { limits }),
+    ...(health.charges && versionHas(protocolVersion, 'ownCharges') && { charges: [...health.charges] }),
     ...(spec.attributes.length > 0 && { attributes: spec.attributes }),
     ...publicPrograms(spec),
     ...(spec.period && { period: spec.period }),

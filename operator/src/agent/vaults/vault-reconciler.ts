@@ -194,6 +194,7 @@ const readMastersView = async ({ masters }: VaultContext, key: string, signal: A
       recoveryRipensAt: await recovery,
       certified,
       semanticVersion: meta?.semanticVersion,
+      protocolVersion: meta?.protocolVersion,
     };
   } catch (thrown) {
     if (thrown instanceof MastersUnavailable)
@@ -203,7 +204,7 @@ const readMastersView = async ({ masters }: VaultContext, key: string, signal: A
 };
 interface MastersView extends Pick<
   VaultInput,
-  'mastersReachable' | 'mastersReadOnly' | 'recoveryRipensAt' | 'certified'
+  'mastersReachable' | 'mastersReadOnly' | 'recoveryRipensAt' | 'certified' | 'protocolVersion'
 > {
   readonly semanticVersion?: string | undefined;
 }

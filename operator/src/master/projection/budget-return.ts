@@ -4,14 +4,14 @@
 import type { Policy } from '@scs/protocol/governance';
 import type { State } from '@scs/protocol/log';
 import type { TaskRecord } from '@scs/protocol/task';
-import { replenishmentText, replenishmentTime } from '@scs/protocol/rules';
+import { replenishEveryIn, replenishmentText, replenishmentTime } from '@scs/protocol/rules';
 
 type Exhausted = Extract<NonNullable<TaskRecord['rejection']>, { readonly code: 'BudgetExhausted' }>;
 
 const adviceFor = ({ usage, vault }: Exhausted, epoch: number, state: State, policy: Policy): string => {
   const record = state.get('epoch', String(epoch));
   const end = record && replenishmentTime(record, policy);
-  const every = state.get('vault', vault)?.limits?.find((own) => own.usage === usage)?.replenishEvery ?? 1;
+  const every = replenishEveryIn(state.get('vault', vault), usage);
   return [
     `Lower epsilon, or wait: budgets for ${usage} ${replenishmentText(epoch, policy)}${end ? `, at about ${new Date(end).toISOString().slice(0, 16)}Z` : ''}.`,
     ...(every > 1 ? [`Vault ${vault} follows only every ${every} times.`] : []),

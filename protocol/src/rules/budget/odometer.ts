@@ -12,14 +12,15 @@
  */
 import { planOfVault } from '../../plan/join.ts';
 import { domainsRead, type Plan } from '../../plan/plan.ts';
-import { overlapOf, type Policy, type Usage } from '../../governance/policy.ts';
+import { overlapOf, usages, type Policy, type Usage } from '../../governance/policy.ts';
 import { confirmedSideOf, sideOf } from '../../governance/side.ts';
+import type { OwnCharge } from '../../log/commands.ts';
 import type { OdometerRecord, VaultRecord } from '../../log/state.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
 import type { ResolvedTask } from '../../task/task-stages.ts';
 import { domainNames } from '../common/domain-index.ts';
 import type { Draft, ReadableState } from '../common/draft.ts';
-import { ownReplenishments, replenishments } from './replenishment.ts';
+import { ownReplenishments, replenishEveryIn, replenishments } from './replenishment.ts';
 
 export interface OdometerKey {
   readonly vault: string;
@@ -126,20 +127,53 @@ const sumByActor = (records: readonly OdometerRecord[]): OdometerRecord['byActor
     for (const [actor, taken] of Object.entries(byActor)) sums[actor] = (sums[actor] ?? 0n) + taken;
   return sums;
 };
+type VaultUsage = Omit<OdometerKey, 'domain'>;
+
+const storedKeys = (state: ReadableState, key: VaultUsage): OdometerKey[] =>
+  domainNames(state)
+    .map((domain) => ({ ...key, domain }))
+    .filter((one) => state.get('odometer', nameOf(one)));
+
+/** Whether the Vault has followed a replenishment since the masters' count was `seen`, or does so with its next task. */
+const isReplenishedSince = (state: ReadableState, { vault, usage }: VaultUsage, seen: number): boolean => {
+  const every = replenishEveryIn(state.get('vault', vault), usage);
+  return ownReplenishments(replenishments(state, usage), every) > ownReplenishments(seen, every);
+};
+
 /** Returns the amounts that count against the Vault's limit and against each actor's share. */
 const countedAmounts = (
   state: ReadableState,
-  key: OdometerKey,
+  key: VaultUsage,
 ): Pick<OdometerRecord, 'reserved' | 'spent' | 'byActor'> => {
-  const keys = domainNames(state).map((domain) => ({ ...key, domain }));
-  const records = keys
-    .filter((one) => state.get('odometer', nameOf(one)))
-    .map((charged) => currentOdometer(state, charged));
+  const records = storedKeys(state, key).map((charged) => currentOdometer(state, charged));
+  const uncounted = (state.get('vault', key.vault)?.uncounted ?? []).filter(
+    ({ usage, seen }) => usage === key.usage && !isReplenishedSince(state, key, seen),
+  );
   return {
     reserved: sumOf(records.map(({ reserved }) => reserved)),
-    spent: sumOf(records.map(({ spent }) => spent)),
+    spent: sumOf([...records, ...uncounted].map(({ spent }) => spent)),
     byActor: sumByActor(records),
   };
+};
+
+/**
+ * Stores a Vault's registration, so that its odometers show the budget that it has itself (rule C5). The two counts part
+ * when `replenishEvery` changes, because the Vault follows a replenishment only with a task. They also part when the
+ * Vault brings charges of which the masters know nothing. The Vault's word can only take budget away.
+ */
+export const registerWithCharges = (draft: Draft, record: VaultRecord, charges: readonly OwnCharge[]): void => {
+  const { vault } = record;
+  // A replenishment that was due under the old setting stays.
+  for (const usage of usages)
+    if (replenishEveryIn(draft.get('vault', vault), usage) !== replenishEveryIn(record, usage))
+      for (const key of storedKeys(draft, { vault, usage }))
+        draft.put('odometer', nameOf(key), currentOdometer(draft, key));
+  draft.put('vault', vault, record);
+  const uncounted = charges.flatMap(({ usage, spent, seen = replenishments(draft, usage) }) => {
+    const rest = spent - countedAmounts(draft, { vault, usage }).spent;
+    return rest > 0n && !isReplenishedSince(draft, { vault, usage }, seen) ? [{ usage, spent: rest, seen }] : [];
+  });
+  if (uncounted.length > 0) draft.put('vault', vault, { ...record, uncounted });
 };
 
 export interface OdometerView {

@@ -24,6 +24,13 @@ export const replenishments = (state: ReadableState, usage: Usage): number => re
 /** Counts the replenishments of a Vault that follows only every nth one (rule C5). */
 export const ownReplenishments = (count: number, every = 1): number => Math.floor(count / every);
 
+interface WithLimits {
+  readonly limits?: readonly { readonly usage: string; readonly replenishEvery?: number | undefined }[];
+}
+/** Reads that n from a Vault's manifest or offer. */
+export const replenishEveryIn = (vault: WithLimits | undefined, usage: string): number =>
+  vault?.limits?.find((limit) => limit.usage === usage)?.replenishEvery ?? 1;
+
 type YearlyLimit = NonNullable<Policy['privacy']['yearlyLimit']>;
 
 /** Under a schedule, odometers run for a year. Without one, each quarter has its own budget. */

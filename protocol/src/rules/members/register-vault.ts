@@ -15,6 +15,7 @@ import type { Draft } from '../common/draft.ts';
 import { stopWaitingFor } from '../execution/interrupted-rounds.ts';
 import { journalFault, recordJournalHead } from '../execution/journal.ts';
 import { updateOwnAttributes } from './own-attributes.ts';
+import { registerWithCharges } from '../budget/odometer.ts';
 import { slotFault, slotsIn } from '../budget/slots.ts';
 import { catalogueInForce } from '../governance/catalogue-versions.ts';
 import { joinedIndex, offeringIndex } from '../common/domain-index.ts';
@@ -43,10 +44,10 @@ const enterpriseFault = (draft: Draft, { offer, signature }: Register, ctx: Rule
       );
 };
 
-/** The journal advances independently, so comparisons of offers ignore it. */
-const offerBytes = (offer: VaultOffer): Uint8Array => encodeCanonical({ ...offer, journal: null });
+/** The journal and the charges advance independently, so comparisons of offers ignore them. */
+const offerBytes = (offer: VaultOffer): Uint8Array => encodeCanonical({ ...offer, journal: null, charges: null });
 export const sameOffer = (known: VaultRecord, offer: VaultOffer): boolean => {
-  const { registeredAt: _, removedAt: _removed, away: _away, ...offered } = known;
+  const { registeredAt: _, removedAt: _removed, away: _away, uncounted: _uncounted, ...offered } = known;
   return equalBytes(offerBytes(offered), offerBytes(offer));
 };
 
@@ -88,6 +89,8 @@ const formProblem = (offer: VaultOffer): string | undefined => {
 
   const unsupplied = offer.domains.flatMap((domain) => domain.unsupplied ?? []);
   if (unsupplied.length > MAX_OFFERED_FIELDS) return `names more than ${MAX_OFFERED_FIELDS} unsupplied columns`;
+
+  if (hasDuplicates((offer.charges ?? []).map(({ usage }) => usage))) return 'charges a usage twice';
 
   const limitedUsages = (offer.limits ?? []).map(({ usage }) => usage);
   return hasDuplicates(limitedUsages) ? 'limits a usage twice' : undefined;
@@ -142,7 +145,10 @@ export const registerVault: Rule<'vault.register'> = (draft, command, ctx) => {
   if (ownAttributes) draft.put('own', offer.vault, ownAttributes);
   const offeredBefore = known && known.removedAt === undefined ? domainNames(known) : [];
   changeIndex(draft, offer.vault, offeredBefore, domainNames(offer));
-  draft.put('vault', offer.vault, { ...offer, registeredAt: ctx.height });
+  const { charges, ...terms } = offer;
+  const record = { ...terms, registeredAt: ctx.height };
+  if (charges) registerWithCharges(draft, record, charges);
+  else draft.put('vault', offer.vault, record);
   stopWaitingFor(draft, offer.vault);
   recordJournalHead(draft, offer.vault, offer.journal);
   if (known?.matching) endWithdrawnJoins(draft, draft.must('vault', offer.vault), ctx);

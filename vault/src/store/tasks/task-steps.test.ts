@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import type { VaultUse } from '@scs/protocol/rules';
 import { DOMAIN } from '../../testing/a-store.ts';
 import { addTasks, NOW, sharedStore } from '../../testing/budget/shared-store.ts';
@@ -53,14 +53,16 @@ describe('reserving', () => {
     expect(outcome).toEqual({ ok: false, code: 'BudgetExhausted', left: 0n });
   });
 
-  test("A4: only in a pilot do another table's tasks refuse a task", async () => {
+  test("B4: another table's tasks refuse a task, so that it leaves nobody out", async () => {
     await store.write('past', (sql) => addTasks(sql, [{ id: 9000n, domain: 'bank.account', ask: 95n }]));
-    expect(await reserve('t2', { yearLimits: { all: 1000n } })).toEqual({
-      ok: false,
-      code: 'BudgetExhausted',
-      left: 5n,
-    });
-    expect(await reserve('t2')).toMatchObject({ ok: true });
+    expect(await reserve('t2')).toEqual({ ok: false, code: 'BudgetExhausted', left: 5n });
+    expect(await reserve('t2', { ask: 5n })).toMatchObject({ ok: true });
+  });
+
+  test("B4: a person's ledger refuses no task, also in a pilot", async () => {
+    await store.write('past', (sql) => sql.run(`INSERT INTO folded (id, usage, spent) VALUES (1, 'marketing', 95)`));
+    onTestFinished(() => store.write('past', (sql) => sql.run('DELETE FROM folded')));
+    expect(await reserve('t2', { yearLimits: { all: 1000n } })).toMatchObject({ ok: true });
   });
 
   test("A4: a share counts the Vault's own period, although the masters have replenished", async () => {

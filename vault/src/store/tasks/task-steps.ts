@@ -153,11 +153,9 @@ const reservationRefusal = async (
   if (cache.lost) return { ok: false, code: 'BudgetExhausted', left: 0n };
   const beyondAllowance = await allowanceRefusal(step, request);
   if (beyondAllowance) return beyondAllowance;
-  // Normally the task must fit the odometer, the budget used in its own tables. Subjects whom other
-  // tables' tasks have exhausted are then left out. Under a yearly limit the masters choose the period's
-  // limit, and could use that as a filter that no rule sees. So the task must then fit for everybody (C5).
-  const taken = request.yearLimits ? cache.highestCharge(request.usage) : cache.odometer(request.usage, request.domain);
-  const left = request.limit - taken;
+  // The task must fit for a subject who is in every table. Otherwise it would leave people out in silence, and
+  // masters who choose the limit could use that as a filter that no rule sees (C5).
+  const left = request.limit - cache.odometer(request.usage);
   if (request.ask <= left) return undefined;
   return { ok: false, code: 'BudgetExhausted', left: left > 0n ? left : 0n };
 };
