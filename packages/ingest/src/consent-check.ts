@@ -4,7 +4,7 @@
  */
 import { textsOf } from '@scs/protocol/core';
 import type { ConsentMapping } from '@scs/protocol/resources';
-import { shellWord } from '@scs/runtime/escapes';
+import { escapeForYaml, shellWord } from '@scs/runtime/escapes';
 import {
   aligned,
   assertLossesAllowed,
@@ -60,7 +60,9 @@ const proposeAndPrint = async (checking: ConsentCheck, say: Say): Promise<Chosen
     '  consents:',
     ...Object.entries(printedMapping).map(([key, value]) => `    ${key}: ${toYamlFlow(value)}`),
   ]);
-  section(say, 'The same for vault import --consents:', [`--mapping ${shellWord(JSON.stringify(printedMapping))}`]);
+  section(say, 'The same for vault import --consents:', [
+    `--mapping ${shellWord(escapeForYaml(JSON.stringify(printedMapping)))}`,
+  ]);
   section(say, 'For you to decide:', [...questions, ...proposal.questions]);
   return { mapping, columns };
 };

@@ -8,6 +8,7 @@ import type {
   Link,
   TableDefinition,
 } from '@scs/protocol/catalogue';
+import { escapeForYaml } from '@scs/runtime/escapes';
 import { LIST_PLACES, PERIOD_DAYS } from './rules.ts';
 
 const LINE_WIDTH = 120;
@@ -19,7 +20,7 @@ const SAFE_WITHOUT_QUOTES = /^[\p{L}\p{N}]([\p{L}\p{N}_ +./&()'%;-]*[\p{L}\p{N}_
 const LOOKS_LIKE_OTHER_TYPE = /^([\d._:+-]+|y|n|yes|no|on|off|true|false|null)$/i;
 
 const scalar = (text: string): string =>
-  SAFE_WITHOUT_QUOTES.test(text) && !LOOKS_LIKE_OTHER_TYPE.test(text) ? text : JSON.stringify(text);
+  SAFE_WITHOUT_QUOTES.test(text) && !LOOKS_LIKE_OTHER_TYPE.test(text) ? text : escapeForYaml(JSON.stringify(text));
 const list = (items: readonly (string | number)[]): string => `[${items.join(BREAKABLE_COMMA)}]`;
 const texts = (values: readonly string[]): string => list(values.map(scalar));
 

@@ -1,5 +1,6 @@
 /** The parts of a mapping that a user gives. They replace what would be guessed. */
 import type { Mapping } from '@scs/protocol/resources';
+import { escapeForYaml } from '@scs/runtime/escapes';
 
 export type MappingPreset = Partial<Mapping>;
 export type MappedAttribute = Mapping['attributes'][number];
@@ -37,5 +38,5 @@ export const toYamlFlow = (value: unknown): string => {
       .join(', ')} }`;
   const needsNoQuotes =
     typeof value === 'string' && /^[a-z][\w.-]*$/i.test(value) && !/^(y|n|yes|no|on|off|true|false|null)$/i.test(value);
-  return needsNoQuotes ? value : JSON.stringify(value);
+  return needsNoQuotes ? value : escapeForYaml(JSON.stringify(value));
 };
