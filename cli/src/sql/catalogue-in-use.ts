@@ -10,7 +10,7 @@ import { domainObject, shownTable, withOwnColumns, type ShownTable } from '@scs/
 import { catalogueOption } from '../genesis/catalogue-file.ts';
 import type { Invocation } from '../shell/command.ts';
 
-interface CatalogueInUse extends Pick<RulesInForce, 'catalogue' | 'isCurrent'> {
+interface CatalogueInUse extends Pick<RulesInForce, 'catalogue' | 'isCurrent' | 'hasCluster'> {
   /** It is absent where the catalogue came from a file. */
   readonly policy?: Policy;
 }

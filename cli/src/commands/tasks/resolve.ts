@@ -25,6 +25,7 @@ import {
   resolvedJson,
   resolvedLines,
   resolveSpec,
+  rulesFor,
   withAvailability,
   withNotesOf,
   type ResolvedTask,
@@ -108,10 +109,11 @@ catalogue and policy are those of that file.`,
     const { spec, sql, quote } = await planManifest(invocation, manifest, genesis, 'stand-in', options).catch(
       rethrowIn('submit'),
     );
-    const planned = await resolveSpec(invocation, spec, genesis, options);
+    const rules = await rulesFor(invocation, genesis, options);
+    const planned = resolveSpec(spec, genesis, rules, options);
 
     const asksCluster = !invocation.text('vaults') && !isOffline(invocation);
-    const vaults = asksCluster ? await fetchAvailability(invocation, { isCurrent: false }, spec, planned) : undefined;
+    const vaults = asksCluster ? await fetchAvailability(invocation, rules, spec, planned) : undefined;
     // --vaults describes other Vaults than those of the quote.
     const warnings = quote?.warnings.filter(({ code }) => !options.sizeBands || isStatementNote(code)) ?? [];
     const resolved = withNotesOf(

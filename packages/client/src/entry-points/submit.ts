@@ -8,7 +8,7 @@ export {
 } from '../submit/cluster-state.ts';
 export { plannerOf, plannerOfFixes } from '../task/annotation.ts';
 export { planManifest, type MissingBounds } from '../submit/plan-manifest.ts';
-export { resolveSpec, type PlanOptions } from '../submit/plan-options.ts';
+export { resolveSpec, rulesFor, type PlanOptions } from '../submit/plan-options.ts';
 export {
   expectedOf,
   refuse,

@@ -75,7 +75,7 @@ test('an optional request says that it timed out or failed, and is silent about 
 
 test('the outage of a cluster that has shown the rules is never taken for no Vaults', async () => {
   const { settings } = await aCluster({ '/failing': { status: 503, body: {} } });
-  const ask = (work: Parameters<typeof tryCluster>[1]) => askCluster(settings, { isCurrent: true }, work);
+  const ask = (work: Parameters<typeof tryCluster>[1]) => askCluster(settings, { hasCluster: true }, work);
   expect(await ask((kube) => kube.vaultSlots('unknown'))).toBeUndefined();
   await expect(ask((kube) => kube.vaultSlots('failing'))).rejects.toThrow(ScsError);
   await expect(ask(() => Promise.reject(new ScsError('ClusterUnreachable', 'No answer.')))).rejects.toThrow(

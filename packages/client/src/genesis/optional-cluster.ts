@@ -62,10 +62,10 @@ export const tryCluster = async <T>(
  */
 export const askCluster = async <T>(
   settings: Settings,
-  { isCurrent }: { readonly isCurrent: boolean },
+  { hasCluster }: { readonly hasCluster?: boolean },
   ask: (kube: KubeAccess) => Promise<T>,
 ): Promise<T | undefined> => {
-  if (!isCurrent) return tryCluster(settings, ask);
+  if (!hasCluster) return tryCluster(settings, ask);
   try {
     return await ask(connect(settings));
   } catch (cause) {

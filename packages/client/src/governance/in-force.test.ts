@@ -96,6 +96,7 @@ test.each<[Parameters<typeof showing>[0], boolean, string[]]>([
     catalogue: genesis.catalogue,
     policy: genesis.policy,
     isCurrent,
+    hasCluster: isCurrent,
   });
   expect(settings.said).toEqual(said.map((text) => containing(text)));
 });

@@ -143,6 +143,8 @@ export const certifiedCatalogue = async (settings: Settings, genesis: Genesis): 
 export interface RulesInForce extends Pick<Genesis, 'catalogue' | 'policy'> {
   /** False if no cluster answered, so that these are the rules of the genesis. */
   readonly isCurrent: boolean;
+  /** A cluster has answered. `isCurrent` does not tell that, because a file may stand in for its catalogue. */
+  readonly hasCluster?: boolean;
   /** Why the catalogue is that of the genesis, if a later try may succeed. */
   readonly outage?: ScsError | undefined;
 }
@@ -195,6 +197,7 @@ const readRules = async (
     catalogue: noCatalogue ? genesisRules.catalogue : catalogue,
     policy: noPolicy ? genesisRules.policy : record.policy,
     isCurrent: !noCatalogue,
+    hasCluster: !noCatalogue,
     outage: noCatalogue ? outageIn(catalogue) : undefined,
   };
 };

@@ -100,7 +100,7 @@ export const budgetOf = async (
  */
 export const fetchAvailability = (
   settings: Settings,
-  rules: { readonly isCurrent: boolean },
+  rules: { readonly hasCluster?: boolean },
   spec: TaskSpec,
   resolved?: ResolvedTask,
 ): Promise<VaultAvailability | undefined> =>

@@ -36,14 +36,12 @@ export const rulesFor = (settings: Settings, genesis: Genesis, { rules }: PlanOp
   rules ? rules(genesis) : rulesInForce(settings, genesis);
 
 /** If the masters would reject the task, this throws ScsError with their message. */
-export const resolveSpec = async (
-  settings: Settings,
+export const resolveSpec = (
   spec: TaskSpec,
   genesis: Genesis,
-  options: PlanOptions,
-): Promise<ResolvedTask> => {
-  const rules = await rulesFor(settings, genesis, options);
-  return withCatalogueHint(rules, () =>
-    resolveTask(spec, { ...genesis, policy: rules.policy, catalogue: rules.catalogue }, options.sizeBands),
+  rules: RulesInForce,
+  { sizeBands }: PlanOptions,
+): ResolvedTask =>
+  withCatalogueHint(rules, () =>
+    resolveTask(spec, { ...genesis, policy: rules.policy, catalogue: rules.catalogue }, sizeBands),
   );
-};

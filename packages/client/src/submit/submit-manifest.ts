@@ -60,7 +60,7 @@ const previewSubmission = async (
   const rules = await rulesFor(settings, genesis, options);
   let resolved: ResolvedTask;
   try {
-    resolved = await resolveSpec(settings, spec, genesis, { ...options, rules: () => Promise.resolve(rules) });
+    resolved = resolveSpec(spec, genesis, rules, options);
   } catch (cause) {
     if (!(cause instanceof ScsError) || cause.code === 'Interrupted') throw cause;
     return { refusal: cause, vaults: await fetchAvailability(settings, rules, spec) };
