@@ -876,11 +876,19 @@ spec:
                     - rule: "!has(self.restore) || !has(self.enabled) || self.enabled"
                       message: restore needs enabled backups
                 predecessor:
-                  description: Deleted Vault of this namespace whose consents, erasures and spent budgets a new Vault takes over; `none`
-                    if its people are others.
+                  description: Deleted Vault of this namespace whose consents, erasures and spent budgets a new Vault takes over.
                   type: string
                   maxLength: 40
                   pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
+                notReplacing:
+                  description: Vaults of this namespace that share a table with this one, and that it does not replace. A new Vault waits
+                    until each is here or in predecessor.
+                  maxItems: 64
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 40
+                    pattern: ^[a-z]([-a-z0-9]*[a-z0-9])?$
                 segments:
                   description: Copies of the snapshots' sealed segments, which slices then read in place of the Vault's volume.
                   type: object

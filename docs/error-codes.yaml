@@ -1382,7 +1382,7 @@ topics:
           `spec.journal.lost` has revoked every consent and spent every budget of this Vault, for good. It still serves
           its subjects.
         fix: |-
-          For tasks, make a new Vault under another name, with `predecessor: none`.
+          For tasks, make a new Vault under another name, with this one in its `notReplacing`.
       Bucket:
         cause: |-
           All is well: each entry of the journal is in the bucket of `spec.journal` before it takes effect (B8).
@@ -1551,11 +1551,16 @@ topics:
           [a successor](operate/vault-operations.md#renaming-a-vault-and-successors).
       PredecessorUndecided:
         cause: |-
-          A deleted Vault that may have had one of this Vault's tables has left its claims. A new Vault with the same
-          people would forget their revocations, erasures and spent budgets, so it does not start.
+          Another Vault of the namespace, deleted or not, has claims and may share a table with this new one. If the new
+          Vault replaced it, it would forget revocations, erasures and spent budgets. So it does not start.
         fix: |-
-          Set [`spec.predecessor`](operate/vault-operations.md#renaming-a-vault-and-successors) to that Vault, or to
-          `none`.
+          Name that Vault in [`spec.predecessor`](operate/vault-operations.md#renaming-a-vault-and-successors), or in
+          `spec.notReplacing`.
+      VaultSuperseded:
+        cause: A successor has taken over from this Vault, so its claims lack the later revocations and erasures.
+        fix: |-
+          Delete it, and [remove its data](operate/vault-operations.md#removing-its-data). To use its name again, then
+          create it as the successor of its successor.
       PredecessorRuns:
         cause: The Vault that `spec.predecessor` names, or its pod, still exists.
         fix: Delete that Vault, and keep its claims and its Secret. The successor then starts by itself.

@@ -1,6 +1,6 @@
 /** Opens the journal's copy of the deleted Vault that `spec.predecessor` names (rule B8). */
 import { join } from 'node:path';
-import { bucketPlaceOf, predecessorOf } from '@scs/protocol/resources';
+import { bucketPlaceOf } from '@scs/protocol/resources';
 import type { VaultConfig } from './config.ts';
 import { journalCopyOf, keyRingOf, NO_JOURNAL_KEY } from './external-storage.ts';
 import { KeyManager } from './keys/key-file.ts';
@@ -19,7 +19,7 @@ const possibleCopies = ({ environment, manifest }: Pick<VaultConfig, 'environmen
 };
 
 export const predecessorIn = ({ environment: env, manifest }: VaultConfig): Predecessor | undefined => {
-  const name = predecessorOf(manifest);
+  const name = manifest.predecessor;
   if (name === undefined) return undefined;
   const vault = `${env.SCS_VAULT.split('/')[0]}/${name}`;
   const config = {

@@ -86,7 +86,6 @@ export {
   ALLOW_DELETION,
   RESTORE_REQUEST,
   PayoutsReport,
-  predecessorOf,
   RestoreOutcome,
   VaultSpec,
   VaultStatus,

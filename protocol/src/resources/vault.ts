@@ -27,6 +27,11 @@ import { VaultLabel } from './vault-choice.ts';
 import { KeyChange } from './key-changes.ts';
 import { MAX_RULES, SubmitterRule } from './vault-rules.ts';
 
+const VaultName = z
+  .string()
+  .regex(/^[a-z]([-a-z0-9]*[a-z0-9])?$/)
+  .max(40);
+
 export const VaultSpec = z.object({
   enterprise: ActorReference.describe('Name or account address of the enterprise.'),
   domains: z
@@ -187,13 +192,15 @@ export const VaultSpec = z.object({
   backup: Backup.optional().describe(
     'Encrypted backups of the whole Vault; without a claim or bucket the agent makes a claim for them. Absent: the same as {}.',
   ),
-  predecessor: z
-    .string()
-    .regex(/^[a-z]([-a-z0-9]*[a-z0-9])?$/)
-    .max(40)
+  predecessor: VaultName.optional().describe(
+    'Deleted Vault of this namespace whose consents, erasures and spent budgets a new Vault takes over.',
+  ),
+  notReplacing: z
+    .array(VaultName)
+    .max(64)
     .optional()
     .describe(
-      'Deleted Vault of this namespace whose consents, erasures and spent budgets a new Vault takes over; `none` if its people are others.',
+      'Vaults of this namespace that share a table with this one, and that it does not replace. A new Vault waits until each is here or in predecessor.',
     ),
   segments: Segments.optional().describe(
     "Copies of the snapshots' sealed segments, which slices then read in place of the Vault's volume.",
@@ -246,9 +253,6 @@ export const VaultSpec = z.object({
 /** With the value `true` on a Vault or its namespace, the charts' policies let it go although it owes people. */
 export const ALLOW_DELETION = `${GROUP}/allow-deletion`;
 
-/** Returns the name of the Vault whose journal this one takes over. */
-export const predecessorOf = ({ predecessor }: { readonly predecessor?: string | undefined }): string | undefined =>
-  predecessor === 'none' ? undefined : predecessor;
 /** Names a request to restore. Each new value starts the Vault again. */
 export const RESTORE_REQUEST = `${GROUP}/restore-request`;
 /**

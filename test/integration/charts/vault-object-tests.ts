@@ -56,7 +56,8 @@ const applied = (name: string, more: object = {}): Promise<Vault & KubeObject> =
     metadata: { name, namespace },
     spec: VaultSpec.parse({
       enterprise,
-      domains: [{ name: 'retail.purchase', usages: ['marketing'], classes: ['query'] }],
+      // Vaults with one table would wait to be told whether they replace each other.
+      domains: [{ name: `retail.${name.replaceAll('-', '_')}`, usages: ['marketing'], classes: ['query'] }],
       sizeBand: 1,
       ...more,
     }),

@@ -1,13 +1,15 @@
 /**
- * Holds back a new Vault that may replace a deleted one (rule B8). Without that Vault's journal, it would count people
- * who have revoked or were erased, and would spend their budgets again.
+ * Holds back a Vault that may replace another (rule B8). Without that Vault's journal, it would count people who have
+ * revoked or were erased, and would spend their budgets again. The other Vault may still exist, because a tool for
+ * GitOps applies a new name before it prunes the old one.
  */
-import { predecessorOf, type Vault } from '@scs/protocol/resources';
+import type { Vault } from '@scs/protocol/resources';
 import { MastersUnavailable, readRecord, type MastersPort } from '@scs/proto';
 import type { Cluster } from '../../kube/client.ts';
 import * as kinds from '../../kube/kinds.ts';
+import type { KubeObject } from '../../kube/objects.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
-import { existingClaim } from './objects/vault-claims.ts';
+import { existingClaim, PREDECESSOR_LABEL } from './objects/vault-claims.ts';
 import { vaultObjectName } from './objects/vault-objects.ts';
 
 interface PredecessorContext {
@@ -15,49 +17,67 @@ interface PredecessorContext {
   readonly masters: Pick<MastersPort, 'getLeaf'>;
 }
 
-/** Returns the names of the deleted Vaults whose claims are still there. */
-const deletedVaults = async ({ cluster }: PredecessorContext, namespace: string, signal: AbortSignal) => {
-  const labelSelector = 'app.kubernetes.io/name=scs-vault';
-  const { items } = await cluster.list(kinds.PersistentVolumeClaim, { namespace, labelSelector, signal });
-  const kept = items.filter(({ metadata }) => !metadata.deletionTimestamp);
-  const deleted: string[] = [];
-  for (const name of new Set(kept.flatMap(({ metadata }) => metadata.labels?.['app.kubernetes.io/instance'] ?? [])))
-    if (!(await cluster.get({ kind: kinds.scpKind('Vault'), namespace, name }, { signal }))) deleted.push(name);
-  return deleted;
-};
+const getVault = ({ cluster }: PredecessorContext, namespace: string, name: string, signal: AbortSignal) =>
+  cluster.get<Vault & KubeObject>({ kind: kinds.scpKind('Vault'), namespace, name }, { signal });
 
-/** A Vault that the masters don't know, such as one of another group, may have had any table. */
-const mayShareTable = async ({ masters }: PredecessorContext, vault: Vault, deleted: string, signal: AbortSignal) => {
-  const key = `${vault.metadata.namespace}/${deleted}`;
-  const known = await readRecord(masters, 'vault', key, { signal, timeoutMs: 5_000 }).catch((thrown: unknown) => {
-    if (!(thrown instanceof MastersUnavailable)) throw thrown;
+/** Returns the labels of the claims of other Vaults, deleted or not, about which the manifest says nothing. */
+const unnamedClaims = async ({ cluster }: PredecessorContext, { metadata, spec }: Vault, signal: AbortSignal) => {
+  const selection = { namespace: metadata.namespace!, labelSelector: 'app.kubernetes.io/name=scs-vault', signal };
+  const { items } = await cluster.list(kinds.PersistentVolumeClaim, selection);
+  const named = [metadata.name, spec.predecessor, ...(spec.notReplacing ?? [])];
+  return items.flatMap(({ metadata: { labels = {}, deletionTimestamp } }) => {
+    const vault = labels['app.kubernetes.io/instance'];
+    const isUnnamed = vault !== undefined && !deletionTimestamp && !named.includes(vault);
+    return isUnnamed ? { vault, predecessor: labels[PREDECESSOR_LABEL] } : [];
   });
-  return !known || known.domains.some(({ name }) => vault.spec.domains.some((own) => own.name === name));
 };
 
-/** Returns why a Vault must not get its first volume yet. */
+/** A deleted Vault that the masters don't know, such as one of another group, may have had any table. */
+const mayReplace = async (context: PredecessorContext, vault: Vault, name: string, signal: AbortSignal) => {
+  const namespace = vault.metadata.namespace!;
+  const existing = await getVault(context, namespace, name, signal);
+  if (existing?.spec.notReplacing?.includes(vault.metadata.name)) return false;
+  const other =
+    existing?.spec ??
+    (await readRecord(context.masters, 'vault', `${namespace}/${name}`, { signal, timeoutMs: 5_000 }).catch(
+      (thrown: unknown) => {
+        if (!(thrown instanceof MastersUnavailable)) throw thrown;
+      },
+    ));
+  return !other || other.domains.some((table) => vault.spec.domains.some((own) => own.name === table.name));
+};
+
+const vaultOrPod = async (context: PredecessorContext, namespace: string, name: string, signal: AbortSignal) =>
+  (await getVault(context, namespace, name, signal)) ??
+  (await context.cluster.get({ kind: kinds.Pod, namespace, name: `${vaultObjectName(name)}-0` }, { signal }));
+
+/** Returns why a Vault without a pod must not start. */
 export const predecessorProblem = async (
   context: PredecessorContext,
   vault: Vault,
   signal: AbortSignal,
 ): Promise<Diagnosis | undefined> => {
-  const { cluster } = context;
-  const namespace = vault.metadata.namespace!;
-  if (await existingClaim(cluster, vault, signal)) return undefined;
-  const name = predecessorOf(vault.spec);
-  if (name !== undefined) {
-    const lives =
-      (await cluster.get({ kind: kinds.scpKind('Vault'), namespace, name }, { signal })) ??
-      (await cluster.get({ kind: kinds.Pod, namespace, name: `${vaultObjectName(name)}-0` }, { signal }));
-    const message = `Vault ${name} could still take revocations, which this Vault would miss. Delete it, and keep its claims and its Secret.`;
-    return lives && { reason: 'PredecessorRuns', message };
+  const claims = await unnamedClaims(context, vault, signal);
+  if (await existingClaim(context.cluster, vault, signal)) {
+    // A rename that is reverted would bring back the volume from before it.
+    const successor = claims.find(({ predecessor }) => predecessor === vault.metadata.name)?.vault;
+    if (successor === undefined) return undefined;
+    return {
+      reason: 'VaultSuperseded',
+      message: `Vault ${successor} has taken over from this one, whose claims lack the revocations since then. Delete this Vault and remove its data. To go back to this name, then create it with spec.predecessor: ${successor}.`,
+    };
   }
-  if (vault.spec.predecessor !== undefined) return undefined;
-  for (const deleted of await deletedVaults(context, namespace, signal))
-    if (await mayShareTable(context, vault, deleted, signal))
+  const { predecessor } = vault.spec;
+  if (predecessor !== undefined && (await vaultOrPod(context, vault.metadata.namespace!, predecessor, signal)))
+    return {
+      reason: 'PredecessorRuns',
+      message: `Vault ${predecessor} could still take revocations, which this Vault would miss. Delete it, and keep its claims and its Secret.`,
+    };
+  for (const other of new Set(claims.map((claim) => claim.vault)))
+    if (await mayReplace(context, vault, other, signal))
       return {
         reason: 'PredecessorUndecided',
-        message: `The deleted Vault ${deleted} has left its claims. If this Vault holds the same people, set spec.predecessor to ${deleted}, which keeps their revocations, erasures and spent budgets. Otherwise set it to none.`,
+        message: `Vault ${other} has claims here, and may have one of this Vault's tables. If this Vault replaces it, set spec.predecessor to ${other}, which keeps its people's revocations, erasures and spent budgets. Otherwise add ${other} to spec.notReplacing.`,
       };
   return undefined;
 };

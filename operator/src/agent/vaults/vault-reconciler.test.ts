@@ -6,6 +6,7 @@ import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { ApiError } from '../../kube/errors.ts';
+import { PersistentVolumeClaim, scpKind } from '../../kube/kinds.ts';
 import type { StatefulSet } from '../../kube/objects.ts';
 import { MemoryCluster, type ApiRequest } from '../../kube/testing/memory-cluster.ts';
 import { aConfig } from '../testing/a-config.ts';
@@ -234,11 +235,55 @@ const startOf = async (cluster: MemoryCluster, written: Vault, more: Partial<Vau
 
 test.each([
   [{}, 'PredecessorUndecided'],
-  [{ predecessor: 'none' }, 'alone'],
+  [{ notReplacing: ['shoppers'] }, 'alone'],
+  // A renamed manifest still has what it said about other Vaults.
+  [{ notReplacing: ['members'] }, 'PredecessorUndecided'],
+  [{ predecessor: 'members' }, 'PredecessorUndecided'],
   [{ predecessor: 'shoppers' }, 'journal-vault-shoppers-0,vault-shoppers-data-key'],
 ])('B8: how a new Vault with %j starts beside the claim of a deleted one', async (more, start) =>
   expect(await startOf(deletedShoppers(), renamed(more))).toBe(start),
 );
+
+const runningShoppers = async (written = vault) => {
+  const cluster = new MemoryCluster();
+  await reconcile(cluster, {}, written);
+  return cluster;
+};
+const prune = (cluster: MemoryCluster, name: string) =>
+  cluster.delete({ kind: scpKind('Vault'), namespace: vault.metadata.namespace!, name });
+
+test('B8: a renamed Vault that is applied before the old one is pruned starts only as its successor', async () => {
+  const cluster = await runningShoppers();
+  expect(await startOf(cluster, renamed())).toBe('PredecessorUndecided');
+  await prune(cluster, 'shoppers');
+  expect(await startOf(cluster, renamed())).toBe('PredecessorUndecided');
+  expect(await startOf(cluster, renamed({ predecessor: 'shoppers' }))).toContain('journal-vault-shoppers-0');
+});
+
+test('B8: a second Vault starts beside the first if either names the other, or if they share no table', async () => {
+  const domains = [{ name: 'grid.reading', usages: ['analytics'], classes: ['query'] }];
+  expect(await startOf(await runningShoppers(), renamed({ notReplacing: ['shoppers'] }))).toBe('alone');
+  expect(await startOf(await runningShoppers(withSpec({ notReplacing: ['buyers'] })), renamed())).toBe('alone');
+  expect(await startOf(await runningShoppers(), renamed({ domains }))).toBe('alone');
+});
+
+test('B8: a reverted rename does not bring back the old volume, and the old name can succeed the new', async () => {
+  const cluster = deletedShoppers();
+  const namespace = vault.metadata.namespace!;
+  await startOf(cluster, renamed({ predecessor: 'shoppers' }));
+  await prune(cluster, 'buyers');
+  await reconcile(cluster);
+  expect(cluster.find<Vault>('Vault', 'shoppers')!.status!.conditions).toContainEqual(
+    expect.objectContaining({ type: 'Ready', reason: 'VaultSuperseded' }),
+  );
+  expect(cluster.find('StatefulSet', 'vault-shoppers')).toBeUndefined();
+
+  await cluster.delete({ kind: PersistentVolumeClaim, namespace, name: 'journal-vault-shoppers-0' });
+  for (const _ of ['creates the claims', 'finds them'])
+    await reconcile(cluster, {}, withSpec({ predecessor: 'buyers' }));
+  expect(JSON.stringify(cluster.find('StatefulSet', 'vault-shoppers'))).toContain('journal-vault-buyers-0');
+  expect(JSON.stringify(cluster.find('Vault', 'shoppers'))).not.toContain('VaultSuperseded');
+});
 
 test('B8: a successor waits for the end of its predecessor and of its pod', async () => {
   for (const remaining of [vault, aPod()]) {

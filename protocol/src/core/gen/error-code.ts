@@ -715,6 +715,7 @@ export type ErrorCode =
   | 'VaultSourceLate'
   | 'VaultStopped'
   | 'VaultSubmitterSuspended'
+  | 'VaultSuperseded'
   | 'VaultTableChangeWaiting'
   | 'VaultTooOld'
   | 'VaultUnknown'

@@ -1,5 +1,5 @@
 /** Mounts a Vault's optional claims and Secrets. A variable tells the process each one's path. */
-import { backupsOf, bucketPlaceOf, predecessorOf, type VaultSpec } from '@scs/protocol/resources';
+import { backupsOf, bucketPlaceOf, type VaultSpec } from '@scs/protocol/resources';
 import type { Container, Volume } from '../../pod-parts.ts';
 
 /** The names of the claims that the agent has made for a Vault. */
@@ -39,7 +39,7 @@ const possibleVolumes = (spec: VaultSpec, own: OwnClaims): ExtraVolume[] => {
   // If the journal has moved elsewhere, the Vault takes the entries over from the agent's claim.
   const formerClaim = own.journal === journalClaim ? undefined : own.journal;
   const backupClaim = backupsOf(spec)?.volumeClaim ?? own.backup;
-  const predecessor = predecessorOf(spec);
+  const { predecessor } = spec;
   return [
     // This path is outside the data mount, so that a backup of the data never includes it (B8).
     { name: 'journal', variable: 'SCS_JOURNAL', path: '/var/lib/scs-journal', source: fromClaim(journalClaim) },

@@ -35,7 +35,7 @@ export const relabel = async (
     const metadata = found && updatedMetadata(found, wanted(name));
     if (metadata) await cluster.replace({ ...found, metadata }, { signal });
   }
-  for (const name of inherits ? claimNames(vault) : [claimName(vault, 'journal')]) {
+  for (const name of inherits || vault.spec.predecessor ? claimNames(vault) : [claimName(vault, 'journal')]) {
     const kind = kinds.PersistentVolumeClaim;
     const found = await cluster.get<PersistentVolumeClaim>({ kind, namespace, name }, { signal });
     if (!found || !updatedMetadata(found, wanted(name))) continue;

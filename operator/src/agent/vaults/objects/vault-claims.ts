@@ -5,7 +5,7 @@
  *
  * The journal records a Vault's budgets, consents and erasures. Its claim holds a second copy.
  */
-import { backupsOf, DATA_VOLUME, DATA_VOLUMES, predecessorOf, VaultSpec, type Vault } from '@scs/protocol/resources';
+import { backupsOf, DATA_VOLUME, DATA_VOLUMES, GROUP, VaultSpec, type Vault } from '@scs/protocol/resources';
 import type { Cluster } from '../../../kube/client.ts';
 import { ignoring, isApiError, REFUSALS } from '../../../kube/errors.ts';
 import { commonMetadata, type Inherited } from '../../../kube/inherited.ts';
@@ -68,10 +68,18 @@ export const existingClaim = async (
 /** A tool that restored the journal's copy together with the volume would undo revocations. */
 const LEFT_OUT_OF_BACKUPS = { 'velero.io/exclude-from-backup': 'true' };
 
+/** Outlasts the successor's manifest, so that its predecessor can't start again unnoticed. */
+export const PREDECESSOR_LABEL = `${GROUP}/predecessor`;
+
 export const claimMetadata = (vault: Vault, name: string): ObjectMeta => {
   const metadata = unownedMetadata(vault, name);
-  const isJournal = name === claimName(vault, 'journal');
-  return isJournal ? { ...metadata, labels: { ...metadata.labels, ...LEFT_OUT_OF_BACKUPS } } : metadata;
+  const { predecessor } = vault.spec;
+  const labels = {
+    ...metadata.labels,
+    ...(name === claimName(vault, 'journal') && LEFT_OUT_OF_BACKUPS),
+    ...(predecessor && { [PREDECESSOR_LABEL]: predecessor }),
+  };
+  return { ...metadata, labels };
 };
 
 export const ownClaim = (vault: Vault, purpose: ClaimPurpose): PersistentVolumeClaim => {
@@ -121,7 +129,7 @@ const predecessorClaim = async (
   vault: Vault,
   signal: AbortSignal,
 ): Promise<string | undefined> => {
-  const name = predecessorOf(vault.spec);
+  const name = vault.spec.predecessor;
   return name && leftoverJournalClaim(cluster, { ...vault, metadata: { ...vault.metadata, name } }, signal);
 };
 
