@@ -109,7 +109,9 @@ const askForToken = (url: string) => {
 /** DuckDB's `httpfs` and the Delta kernel each have a TLS client of their own. */
 const askEngine = (scan: string, extensions: readonly string[]) => async (endpoint: string) => {
   const place = bucketAt(endpoint);
-  const { url, setup } = await bucketFiles(new S3Bucket(place, access), place, folder).forEngine('table');
+  const { url, setup } = await bucketFiles(new S3Bucket(place, access), place, reading.store.incoming).forEngine(
+    'table',
+  );
   const explain = (message: string) => new ImportError('TableUnreadable', message);
   const options = { extensions, setup: [...setup, 'SET http_retries = 0'], folders: [url], explain };
   return withCopy(reading, options, quiet, ({ rows }) => rows(`FROM ${scan}('${url}/a')`), unreached);

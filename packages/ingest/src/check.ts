@@ -9,6 +9,7 @@ import { alignColumns } from '@scs/runtime';
 import type { ImportAttribute } from './attributes.ts';
 import { findingLine, printable, shownValue, type Finding } from './findings.ts';
 import { formatColumnNames, partitionsOf, unreadColumns, type UnmatchedReason } from './fields.ts';
+import type { FilePlace } from './formats/bytes.ts';
 import { inspectParquet } from './formats/parquet.ts';
 import { textRows } from './formats/text-rows.ts';
 import { lastRowFault } from './corrections.ts';
@@ -55,7 +56,7 @@ export interface DryRunResult {
   readonly notes: readonly ImportNote[];
 }
 export interface FileCheck {
-  readonly path: string;
+  readonly path: FilePlace;
   /** The file's display name. */
   readonly name: string;
   readonly format: FileFormat;

@@ -60,6 +60,7 @@ export {
   NAMING_RULES,
   normalizeSubject,
 } from './subject-names.ts';
+export { piecesOf, release, type FileBytes, type FilePlace, type ServedFile } from './formats/bytes.ts';
 export { textRows } from './formats/text-rows.ts';
 export { digestOf, hexOf, isSha256, normalFormOf, readIdentifier, type IdentifierReading } from './identifiers.ts';
 export { hashingRules, type HashingRule } from './hashing-rules.ts';

@@ -1,6 +1,8 @@
 /** A real PostgreSQL as a source, on good days and bad ones. */
 import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
+import { watchForPlainFiles } from '@scs/vault/testing/plain-files.ts';
 import { PASSWORD, type Sources } from './system.ts';
 
 const sell = (customer: string, product: string, changed = 'DEFAULT'): string =>
@@ -14,22 +16,25 @@ const attributesOf = (columns: Readonly<Record<string, string>>) =>
 
 const readerOf =
   (system: () => Sources) =>
-  (postgres: object = {}, mapping: object = { key: 'id', changed: 'replace' }): Promise<string> =>
-    system().read({
-      name: 'shop',
-      postgres: {
-        host: '127.0.0.1',
-        port: system().postgres.port,
-        database: 'postgres',
-        secret: 'reader',
-        query: 'SELECT * FROM sales; -- all',
-        cursor: 'changed',
-        lookBack: 0,
-        deletedRows: 'keep',
-        ...postgres,
+  (postgres: object = {}, mapping: object = { key: 'id', changed: 'replace' }, onLine?: () => void): Promise<string> =>
+    system().read(
+      {
+        name: 'shop',
+        postgres: {
+          host: '127.0.0.1',
+          port: system().postgres.port,
+          database: 'postgres',
+          secret: 'reader',
+          query: 'SELECT * FROM sales; -- all',
+          cursor: 'changed',
+          lookBack: 0,
+          deletedRows: 'keep',
+          ...postgres,
+        },
+        mapping,
       },
-      mapping,
-    });
+      onLine,
+    );
 
 const expectTypesRead = async (system: () => Sources): Promise<void> => {
   const { sql, held, store } = system();
@@ -76,6 +81,19 @@ export const databaseScenarios = (system: () => Sources): void => {
     expect(await read()).toContain('storing 3 rows');
     expect(await read()).toContain('nothing changed');
     expect(await readdir(store().folders.incoming)).toEqual([]);
+  });
+
+  test('a copy of several parts is whole, and no file on the volume shows its rows', async () => {
+    const { sql, store, folder } = system();
+    // The keys don't compress, so the copy has more than two parts of 5 MiB.
+    const query = `SELECT (SELECT string_agg(md5(i || ' ' || j), '') FROM generate_series(1, 4) j) AS id,
+      'qzjxkv' || i % 1000 AS customer, 'tea' AS product FROM generate_series(1, 100000) i`;
+    await sql(`DROP TABLE IF EXISTS many; CREATE TABLE many AS ${query}`);
+    const watch = watchForPlainFiles(join(folder, 'vault/data'), 'qzjxkv');
+    const postgres = { query: 'SELECT * FROM many', cursor: undefined, lookBack: undefined, deletedRows: undefined };
+    expect(await read(postgres, { key: 'id' }, watch.look)).toContain('done: 100000 rows');
+    expect(watch.incoming.size).toBeGreaterThan(0);
+    expect([[...watch.plain], await readdir(store().folders.incoming)]).toEqual([[], []]);
   });
 
   test('decimals, booleans and timestamps come by their short names', () => expectTypesRead(system));

@@ -101,10 +101,14 @@ export const startSources = async (cleanup: AsyncDisposableStack) => {
       store = await open();
     },
     /** Reads a source once, and returns what was said, with any refusal as the last line. */
-    read: async (given: Given): Promise<string> => {
+    read: async (given: Given, onLine?: () => void): Promise<string> => {
       const said: string[] = [];
-      await importSources(store, [sourceOf(given)], places, (line) => said.push(line)).catch(
-        (error: Error & { code?: string }) => said.push(`${error.code}: ${error.message}`),
+      const say = (line: string): void => {
+        said.push(line);
+        onLine?.();
+      };
+      await importSources(store, [sourceOf(given)], places, say).catch((error: Error & { code?: string }) =>
+        said.push(`${error.code}: ${error.message}`),
       );
       return said.join('\n');
     },

@@ -16,7 +16,10 @@ test.each([
   await mkdir(join(data, 'incoming'));
   const stop = (response: ServerResponse) =>
     said ? response.write(said, () => response.destroy()) : response.destroy();
-  const server = createServer((_request, response) => void stop(response)).listen(socketPath(data));
+  const key = `${JSON.stringify({ ok: true, key: 'ab'.repeat(32) })}\n`;
+  const server = createServer(
+    ({ url = '' }, response) => void (url.startsWith('/upload-key') ? response.end(key) : stop(response)),
+  ).listen(socketPath(data));
   onTestFinished(() => remove().finally(() => server.close()));
   await expect(
     importFrom({ data, kind: 'records', query: {}, input: Readable.from(['who\n']), say: () => undefined }),

@@ -3,7 +3,6 @@
  * process.
  */
 import { hash, randomUUID } from 'node:crypto';
-import { createWriteStream } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import http from 'node:http';
 import { connect } from 'node:net';
@@ -16,6 +15,7 @@ import type { UseQuery, VaultUse } from '@scs/protocol/rules';
 import { CodedError, errorCode, readAtMost } from '@scs/runtime';
 import { MAX_FILE_BYTES } from '@scs/ingest';
 import { UPLOAD_PREFIX } from '../store/database/files.ts';
+import { EncryptedFile } from '../store/incoming/encrypted-file.ts';
 import { MAX_DOCUMENT_BYTES } from '../store/subjects/documents.ts';
 import type { ImportKind } from './imports.ts';
 import type { AdminOutcome } from './outcome.ts';
@@ -131,34 +131,32 @@ const awaitStart = async (data: string, say: (line: string) => void): Promise<vo
 const requestImport = ({ data, kind, query, mapping, say }: ImportArguments, file: string): Promise<AdminOutcome> =>
   callAdminSocket(data, kind, { query: { file, ...query }, body: mapping, say });
 
-/**
- * Receives `file` and imports it. The bytes first go into the encrypted file `part`. Its name is a
- * hash of the command, so a repeated command finds it and resumes the upload.
- */
-const importResumably = async (command: ImportArguments, upload: Upload, file: string): Promise<AdminOutcome> => {
-  const { data, kind, query, mapping, input, say } = command;
-  const name = UPLOAD_PREFIX + hash('sha256', JSON.stringify([upload, kind, query, mapping]));
-  const part = join(data, 'incoming', name);
-  const keyReply = await callAdminSocket(data, 'upload-key');
-  if (!keyReply.ok) return keyReply;
-  await receiveUpload(join(data, 'incoming', file), { ...upload, part, key: String(keyReply['key']) }, input, say);
-  // The call throws if the Vault stops, and then the part stays.
-  const outcome = await requestImport(command, file);
-  await rm(part, { force: true });
-  return outcome;
+/** The name of an upload's kept part is a hash of the command, so a repeated command finds it and resumes. */
+const keptPartOf = ({ data, kind, query, mapping, upload }: ImportArguments): string =>
+  join(data, 'incoming', UPLOAD_PREFIX + hash('sha256', JSON.stringify([upload, kind, query, mapping])));
+
+const receive = async (command: ImportArguments, path: string, key: string): Promise<void> => {
+  const { input, upload, say } = command;
+  await using output = await EncryptedFile.open(path, key);
+  if (upload) return await receiveUpload(output, { ...upload, part: keptPartOf(command), key }, input, say);
+  say('receiving the file');
+  await pipeline(input, sizeLimiter(MAX_FILE_BYTES), (chunks: AsyncIterable<Buffer>) => output.appendAll(chunks));
 };
 
-/** Saves the input to the Vault's volume, has it imported or checked, and removes it. */
+/** Saves the input to the Vault's volume in encrypted form, has it imported or checked, and removes it. */
 export const importFrom = async (command: ImportArguments): Promise<AdminOutcome> => {
-  const { data, input, upload, say } = command;
+  const { data, upload, say } = command;
   await awaitStart(data, say);
+  const keyReply = await callAdminSocket(data, 'upload-key');
+  if (!keyReply.ok) return keyReply;
   const file = randomUUID();
   const path = join(data, 'incoming', file);
   try {
-    if (upload) return await importResumably(command, upload, file);
-    say('receiving the file');
-    await pipeline(input, sizeLimiter(MAX_FILE_BYTES), createWriteStream(path, { mode: 0o600 }));
-    return await requestImport(command, file);
+    await receive(command, path, String(keyReply['key']));
+    // The call throws if the Vault stops, and then the kept part stays.
+    const outcome = await requestImport(command, file);
+    if (upload) await rm(keptPartOf(command), { force: true });
+    return outcome;
   } finally {
     await rm(path, { force: true });
   }

@@ -2,7 +2,7 @@
  * The admin socket's import routes. The client puts the file into the folder `incoming`, and it is
  * removed afterwards.
  */
-import { rm, stat } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
 import type http from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -17,7 +17,7 @@ import {
   tableNotices,
   type TablesReport,
 } from '@scs/protocol/resources';
-import { formatOfFile, ImportError, parsePeriod, tableOfFile } from '@scs/ingest';
+import { formatOfFile, ImportError, parsePeriod, tableOfFile, type ServedFile } from '@scs/ingest';
 import type { ImportFile } from '@scs/ingest/staging';
 import { checkConsents, checkRecords } from '../import/check.ts';
 import type { Ground } from '../import/delivery/grants.ts';
@@ -143,10 +143,8 @@ const awaitTable = async ({ store, catalogues }: ImportServices, domain: string,
 };
 
 /** Finds the format of the file that the client saved. Throws ImportError if it has no content. */
-const receivedFile = async (path: string, { format, encoding }: FileQuery): Promise<ImportFile> => {
-  const stats = await stat(path).catch(() => undefined);
-  if (!stats) throw new ImportError('FileMissing', 'there is no such file');
-  if (stats.size === 0)
+const receivedFile = async (path: ServedFile, { format, encoding }: FileQuery): Promise<ImportFile> => {
+  if (path.size === 0)
     throw new ImportError(
       'FormatInvalid',
       'the input is empty; give the file on standard input, and run kubectl exec with -i',
@@ -220,10 +218,10 @@ export const importFile = async (
 ): Promise<AdminOutcome> => {
   const { store } = services;
   const query = FileQuery.parse(Object.fromEntries(url.searchParams));
-  const path = join(store.folders.incoming, query.file);
-  // Remove the file however this function ends.
-  await using _file = { [Symbol.asyncDispose]: () => rm(path, { force: true }) };
-  const file = await receivedFile(path, query);
+  if (!existsSync(join(store.incoming.folder, query.file)))
+    throw new ImportError('FileMissing', 'there is no such file');
+  await using received = await store.incoming.open(query.file);
+  const file = await receivedFile(received, query);
   const isDryRun = kind === 'check' || kind === 'check-consents';
   const command = { file, query, request, isDryRun, say };
   if (kind === 'consents' || kind === 'check-consents') return await answerConsents(store, command);

@@ -9,7 +9,7 @@
  *   POST /check?...   like /records, but stores nothing; both take a mapping as their body
  *   POST /consents?format=...&file=<name>[&timeZone=<zone>]   with a mapping of consents, or none
  *   POST /check-consents?...   like /consents, but stores nothing
- *   POST /upload-key   gives the key with which the client encrypts an upload's kept part
+ *   POST /upload-key   gives the key with which the client encrypts an upload
  *   POST /undo?id=<number of an import>
  *   POST /waive?which=<ID of a missing import, or a table>
  *   POST /backup, /backups, /rotate-key, /recover-key, /imports, /receipts, /audiences
@@ -67,7 +67,7 @@ import { answerDocuments } from './documents.ts';
 import { importFile, noticesOf, takeImportBack, type ImportServices } from './imports.ts';
 import type { AdminOutcome } from './outcome.ts';
 import { showDebts, showProofs } from './payouts.ts';
-import { uploadKeyOf } from './uploads.ts';
+import { incomingKeyOf } from '../store/incoming/encrypted-file.ts';
 
 export const socketPath = (data: string): string => join(data, 'admin.sock');
 
@@ -166,7 +166,7 @@ const importRoutes: Routes = async ({ store, catalogues, tables, sources, folder
     case 'POST /check-consents':
       return importFile({ store, catalogues }, 'check-consents', request, url, say);
     case 'POST /upload-key':
-      return { ok: true, key: uploadKeyOf(store.keys) };
+      return { ok: true, key: incomingKeyOf(store.keys) };
     case 'POST /undo':
       return takeImportBack(store, url, say);
     case 'POST /waive':

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import { EncryptedFile } from '../store/incoming/encrypted-file.ts';
 import { aFolder, DOMAIN, PRODUCER } from '../testing/a-store.ts';
 import { callAdminSocket, importFrom } from './client.ts';
 import { receiveUpload, removeAbandonedUploads } from './uploads.ts';
@@ -99,15 +100,16 @@ test('a file of several chunks is whole after it went on in the middle of a bloc
   const { folder, remove } = await aFolder();
   onTestFinished(remove);
   const content = Buffer.alloc(2_500_000, FILE);
-  const path = join(folder, 'whole');
+  const key = 'ab'.repeat(32);
+  await using whole = await EncryptedFile.open(join(folder, 'whole'), key);
   const upload = {
     digest: hash('sha256', content),
     bytes: content.length,
     part: join(folder, 'part'),
-    key: 'ab'.repeat(32),
+    key,
   };
-  const receive = (bytes: Buffer) => receiveUpload(path, upload, Readable.from([bytes]), () => undefined);
+  const receive = (bytes: Buffer) => receiveUpload(whole, upload, Readable.from([bytes]), () => undefined);
   await expect(receive(content.subarray(0, 1_100_003))).rejects.toMatchObject({ code: 'FormatInvalid' });
   await receive(content.subarray(1_100_003));
-  expect(content.equals(await readFile(path))).toBe(true);
+  expect(content.equals(await whole.read(0, Infinity))).toBe(true);
 });

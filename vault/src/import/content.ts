@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { stat } from 'node:fs/promises';
-import { foldColumnName, ImportError, MAX_FILE_BYTES, partitionsOf, readFileChunks } from '@scs/ingest';
+import { foldColumnName, ImportError, MAX_FILE_BYTES, partitionsOf, readFileChunks, type FilePlace } from '@scs/ingest';
 import { inputsOfComputed, type StagingRules } from '@scs/ingest/staging';
 import type { Sql } from '../store/database/database.ts';
 import { firstSeen, isAnyErased, type SeenFile } from '../store/subjects/erasures.ts';
@@ -18,17 +18,23 @@ interface Content {
 /** The properties that show an unchanged file. Unlike mtime, ctime cannot be backdated. */
 const SAME_FILE = ['dev', 'ino', 'size', 'ctimeNs'] as const;
 
+const hashOf = async (path: FilePlace): Promise<string> => {
+  const hash = createHash('sha256');
+  for await (const piece of readFileChunks(path, 1024 ** 2)) hash.update(piece);
+  return hash.digest('hex');
+};
+
 /** Hashes a file's decompressed content. Throws ImportError on a missing or oversized file. */
-export const contentOf = async (path: string): Promise<Content> => {
+export const contentOf = async (path: FilePlace): Promise<Content> => {
+  // Nobody else writes the Vault's own copies.
+  if (typeof path !== 'string') return { digest: await hashOf(path), ensureSame: () => Promise.resolve() };
   const statFile = () => stat(path, { bigint: true }).catch(() => undefined);
   const before = await statFile();
   if (!before?.isFile()) throw new ImportError('FileMissing', 'there is no such file');
   if (before.size > MAX_FILE_BYTES)
     throw new ImportError('FileTooLarge', `the file has more than ${MAX_FILE_BYTES} bytes; split it`);
-  const hash = createHash('sha256');
-  for await (const piece of readFileChunks(path, 1024 ** 2)) hash.update(piece);
   return {
-    digest: hash.digest('hex'),
+    digest: await hashOf(path),
     ensureSame: async () => {
       const now = await statFile();
       if (SAME_FILE.some((fact) => now?.[fact] !== before[fact]))

@@ -274,7 +274,7 @@ if (LONG_RUN)
   });
 
 if (LONG_RUN)
-  test('no plaintext stays beside the Vault: a start clears what a killed import left, but for fetches; a load, what no source wants any more', async () => {
+  test('no file stays beside the Vault: a start clears what a killed import left, but for fetches; a load, what no source wants any more', async () => {
     await bucketAt(s3()).put('wrong.csv', [Buffer.from(`${HEADER}r1,ann,01.03.2017,1,two,,x\n`)]);
     const source: Source = {
       domain: DOMAIN,

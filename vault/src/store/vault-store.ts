@@ -16,6 +16,10 @@ import { currentAddress, type RightsSpec } from '@scs/protocol/resources';
 import type { CertifiedValues, ConsentEntry, VaultUse } from '@scs/protocol/rules';
 import { RECEIPT_DOMAIN, type SubjectSet } from '@scs/protocol/task';
 import type { RecordColumn } from '@scs/ingest/staging';
+import type { FileCopy } from '@scs/ingest/staging';
+import { incomingKeyOf } from './incoming/encrypted-file.ts';
+import { FileServer } from './incoming/file-server.ts';
+import { Incoming } from './incoming/incoming.ts';
 import { JournalError, type AttachmentFiles, type JournalCopy } from '../journal/copy.ts';
 import { attach, NAME_ONLY, type AttachmentPlaces } from './attachments/attach.ts';
 import { keepUnpaidAccounts } from './attachments/wallet-files.ts';
@@ -106,6 +110,8 @@ export class VaultStore {
       }),
     (address) => currentAddress(address, this.acceptedKeys.changes(this.#options.keyChanges)),
   );
+  readonly incoming: Incoming;
+  readonly #server: FileServer;
   readonly #snapshots: Snapshots;
   readonly #options: StoreOptions;
   readonly #copy: JournalCopy | undefined;
@@ -122,7 +128,15 @@ export class VaultStore {
   /** A restore had left accounts without their names when the store opened. */
   #hasUnnamed = false;
 
-  private constructor(options: StoreOptions, database: Database, keys: VaultKeys, folders: StoreFolders) {
+  private constructor(
+    options: StoreOptions,
+    database: Database,
+    keys: VaultKeys,
+    folders: StoreFolders,
+    server: FileServer,
+  ) {
+    this.#server = server;
+    this.incoming = new Incoming(folders.incoming, incomingKeyOf(keys), server);
     this.#options = options;
     this.vault = options.vault;
     this.enterprise = options.enterprise;
@@ -157,18 +171,23 @@ export class VaultStore {
    */
   static async open(options: StoreOptions): Promise<VaultStore> {
     const folders = await prepareFolders(options);
-    const readable = [folders.scratch, folders.incoming, options.importFolder].filter((path) => path !== undefined);
-    const database = await Database.open({ ...options, folders: readable });
-    try {
-      return await VaultStore.#initialize(options, database, folders);
-    } catch (error) {
-      await database.close();
-      throw error;
-    }
+    await using closing = new AsyncDisposableStack();
+    const server = closing.use(await FileServer.start());
+    const readable = [folders.scratch, folders.incoming, server.url, options.importFolder];
+    const database = await Database.open({ ...options, folders: readable.filter((path) => path !== undefined) });
+    closing.defer(() => database.close());
+    const store = await VaultStore.#initialize(options, database, folders, server);
+    closing.move();
+    return store;
   }
-  static async #initialize(options: StoreOptions, database: Database, folders: StoreFolders): Promise<VaultStore> {
+  static async #initialize(
+    options: StoreOptions,
+    database: Database,
+    folders: StoreFolders,
+    server: FileServer,
+  ): Promise<VaultStore> {
     const { catalogue, keys } = await prepareDatabase(database, options);
-    const store = new VaultStore({ ...options, catalogue }, database, keys, folders);
+    const store = new VaultStore({ ...options, catalogue }, database, keys, folders, server);
     const records = (): ReplayedRecords => store.#replayContext();
     await recoverStore({ store, options, schema: store.#schema, volume: store.#volume, copy: store.#copy, records });
     store.#hasUnnamed = await database.read(isAnyUnnamed);
@@ -234,7 +253,13 @@ export class VaultStore {
   async close(): Promise<void> {
     await this.#snapshots.close();
     await this.#writer.idle();
+    await using _server = this.#server;
     await this.database.close();
+  }
+
+  async writeCopy(text: AsyncIterable<string>): Promise<FileCopy> {
+    const path = await this.incoming.write(text);
+    return { path, remove: path[Symbol.asyncDispose] };
   }
 
   async journal(): Promise<JournalHead> {

@@ -3,6 +3,7 @@
  * from it. Rows are numbered from 1 below the header, and empty lines do not count.
  */
 import type { Mapping } from '@scs/protocol/resources';
+import type { FilePlace } from './bytes.ts';
 import { foldColumnName } from '../column-names.ts';
 import { formatColumnNames } from '../fields.ts';
 import { describeRowPosition, HeaderError, ImportError } from '../import-error.ts';
@@ -226,7 +227,7 @@ const assertHasWantedNames = ({ cells, delimiter, score }: ScoredHeader, wanted:
  * are given, the first line as wide as the table. Throws ImportError.
  */
 export const csvLayout = async (
-  path: string,
+  path: FilePlace,
   wanted: readonly string[],
   options: Mapping['csv'] = {},
 ): Promise<CsvLayout> => {
@@ -375,7 +376,7 @@ class ChunkParser {
  * FormatInvalid with the row's number. With `onRaggedRow`, it skips the rows of another width.
  */
 export const csvRows = async function* (
-  path: string,
+  path: FilePlace,
   layout: CsvLayout,
   onRaggedRow?: OnRaggedRow,
 ): AsyncGenerator<readonly CsvRow[], void> {

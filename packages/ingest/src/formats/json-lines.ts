@@ -2,6 +2,7 @@
  * Reads JSON Lines: one object in each line. Each key of any line is a column, and the keys of an
  * inner object are columns such as `customer.id`.
  */
+import type { FilePlace } from './bytes.ts';
 import { MAX_ROW_LENGTH } from './csv.ts';
 import { foldColumnName } from '../column-names.ts';
 import { importNote } from '../import-note.ts';
@@ -95,7 +96,7 @@ const parseLines = (lines: readonly string[], firstLine: number, flattener: Flat
   });
 
 const readRows = async function* (
-  path: string,
+  path: FilePlace,
   encoding: string,
   flattener: Flattener,
 ): AsyncGenerator<readonly TypedRow[], void> {
@@ -113,7 +114,11 @@ const readRows = async function* (
 };
 
 /** Reads the file once to find its columns and their types. Throws ImportError. */
-export const jsonLines = async (path: string, wanted: readonly string[], givenEncoding?: string): Promise<FileRows> => {
+export const jsonLines = async (
+  path: FilePlace,
+  wanted: readonly string[],
+  givenEncoding?: string,
+): Promise<FileRows> => {
   const { encoding } = await readFileHead(path, givenEncoding, 'jsonl');
   const flattener = new Flattener(wanted);
   const { columns, batches } = await typedRows(flattener.names, () => readRows(path, encoding, flattener));

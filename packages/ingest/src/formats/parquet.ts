@@ -2,10 +2,16 @@
  * Learns from a Parquet file what DuckDB does not tell: whether its pages match their checksums,
  * which timestamps are INT96, and why a column of a whole file can't be read.
  */
-import { open } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
-import { asyncBufferFromFile, parquetMetadataAsync, type ColumnMetaData, type FileMetaData } from 'hyparquet';
+import {
+  parquetMetadataAsync,
+  type AsyncBuffer,
+  type ColumnMetaData,
+  type FileMetaData,
+  type RowGroup,
+} from 'hyparquet';
 import { deserializeTCompactProtocol } from 'hyparquet/src/thrift.js';
+import { openBytes, type FileBytes, type FilePlace } from './bytes.ts';
 import type { FileColumn } from '../fields.ts';
 import { otherFormatError, ENCRYPTED_PARQUET, readFileStart, unreadableFileError } from './text.ts';
 import { importNote, type ImportNote } from '../import-note.ts';
@@ -14,6 +20,8 @@ export interface ParquetFacts {
   /** A sentence for `import --check`. */
   readonly description: string;
   readonly notes: readonly ImportNote[];
+  /** The stored bytes of the largest row group, or Infinity if they are unknown. */
+  readonly groupBytes: number;
   /** The facts about columns, by names such as `customer.id`. */
   readonly columns: ReadonlyMap<string, Pick<FileColumn, 'isInt96' | 'problem'>>;
 }
@@ -32,7 +40,6 @@ const problemOf = ({ codec, encodings, type }: ColumnMetaData): string | undefin
     : undefined;
 };
 
-type Read = (position: number, length: number) => Promise<Buffer>;
 /** The bytes that follow a page's header. `checksum` is a number if the writer stored one. */
 interface Page {
   readonly start: number;
@@ -44,9 +51,9 @@ interface Page {
  * Parses a page's header. Fields 3 and 4 of a PageHeader are the size of the page as stored, and
  * its CRC-32.
  */
-const pageAt = async (read: Read, position: number): Promise<Page | undefined> => {
+const pageAt = async (file: FileBytes, position: number): Promise<Page | undefined> => {
   for (const length of HEADER_BYTES) {
-    const bytes = await read(position, length);
+    const bytes = await file.read(position, length);
     const reader = { view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length), offset: 0 };
     try {
       const { field_3: size, field_4: checksum } = deserializeTCompactProtocol(reader) as Record<string, unknown>;
@@ -67,40 +74,37 @@ const damagedPageError = (chunk: ColumnMetaData): Error => {
  * Checks each page's checksum, and returns whether the file has checksums. A writer gives them to
  * all pages or to none. Throws ImportError at a mismatch.
  */
-const verifyPages = async (path: string, chunks: readonly ColumnMetaData[]): Promise<boolean> => {
-  const file = await open(path);
-  try {
-    const { size: fileSize } = await file.stat();
-    const read: Read = async (position, length) => {
-      const buffer = Buffer.allocUnsafe(Math.max(0, Math.min(length, fileSize - position)));
-      const { bytesRead } = await file.read({ buffer, position: Math.max(0, position) });
-      return buffer.subarray(0, bytesRead);
-    };
-    let hasChecksums = false;
-    for (const chunk of chunks.filter(({ num_values: values }) => values > 0n)) {
-      let at = Number(chunk.dictionary_page_offset || chunk.data_page_offset);
-      const end = at + Number(chunk.total_compressed_size);
-      while (at < end) {
-        const page = await pageAt(read, at);
-        if (!hasChecksums && typeof page?.checksum !== 'number') return false;
-        hasChecksums = true;
-        if (!page) throw damagedPageError(chunk);
-        if (typeof page.checksum === 'number') {
-          // The header stores the checksum as a signed 32-bit integer.
-          const signedChecksum = crc32(await read(page.start, page.size)) | 0;
-          if (signedChecksum !== page.checksum) throw damagedPageError(chunk);
-        }
-        at = page.start + page.size;
+const verifyPages = async (file: FileBytes, chunks: readonly ColumnMetaData[]): Promise<boolean> => {
+  let hasChecksums = false;
+  for (const chunk of chunks.filter(({ num_values: values }) => values > 0n)) {
+    let at = Number(chunk.dictionary_page_offset || chunk.data_page_offset);
+    const end = at + Number(chunk.total_compressed_size);
+    while (at < end) {
+      const page = await pageAt(file, at);
+      if (!hasChecksums && typeof page?.checksum !== 'number') return false;
+      hasChecksums = true;
+      if (!page) throw damagedPageError(chunk);
+      if (typeof page.checksum === 'number') {
+        // The header stores the checksum as a signed 32-bit integer.
+        const signedChecksum = crc32(await file.read(page.start, page.size)) | 0;
+        if (signedChecksum !== page.checksum) throw damagedPageError(chunk);
       }
+      at = page.start + page.size;
     }
-    return hasChecksums;
-  } finally {
-    await file.close();
   }
+  return hasChecksums;
 };
 
+const storedBytesOf = ({ columns }: RowGroup): number =>
+  columns.reduce((sum, { meta_data: chunk }) => sum + Number(chunk?.total_compressed_size ?? 0), 0);
+
+const asAsyncBuffer = (file: FileBytes): AsyncBuffer => ({
+  byteLength: file.size,
+  slice: async (start, end = file.size) => new Uint8Array(await file.read(start, end - start)).buffer,
+});
+
 /** Throws ImportError if the file is no Parquet, is encrypted, or fails its checksums. */
-export const inspectParquet = async (path: string): Promise<ParquetFacts> => {
+export const inspectParquet = async (path: FilePlace): Promise<ParquetFacts> => {
   const start = await readFileStart(path);
   if (ENCRYPTED_PARQUET.test(start)) throw unreadableFileError('parquet', ENCRYPTED);
   if (!start.startsWith('PAR1'))
@@ -108,7 +112,8 @@ export const inspectParquet = async (path: string): Promise<ParquetFacts> => {
       otherFormatError(start, 'parquet') ??
       unreadableFileError('parquet', 'it does not begin as Parquet does; if it is text, set format: csv')
     );
-  const metadata: FileMetaData | undefined = await parquetMetadataAsync(await asyncBufferFromFile(path), {
+  await using file = await openBytes(path);
+  const metadata: FileMetaData | undefined = await parquetMetadataAsync(asAsyncBuffer(file), {
     geoparquet: false,
   }).catch(() => undefined);
   // If the metadata can't be parsed here, the reader of the rows decides whether it is damaged.
@@ -116,6 +121,7 @@ export const inspectParquet = async (path: string): Promise<ParquetFacts> => {
     return {
       description: 'Parquet.',
       notes: [importNote('checksums-unchecked')`the file's checksums are not checked`],
+      groupBytes: Infinity,
       columns: new Map(),
     };
   const columnChunks = metadata.row_groups.flatMap((group) => group.columns);
@@ -126,10 +132,11 @@ export const inspectParquet = async (path: string): Promise<ParquetFacts> => {
     const name = chunk.path_in_schema.join('.');
     columns.set(name, { isInt96: chunk.type === 'INT96', problem: columns.get(name)?.problem ?? problemOf(chunk) });
   }
-  const description = (await verifyPages(path, chunks))
+  const description = (await verifyPages(file, chunks))
     ? 'Parquet whose pages match their checksums.'
     : 'Parquet without checksums, so a changed value within a page would not be noticed.';
-  return { description, notes: [], columns };
+  const groupBytes = metadata.row_groups.reduce((most, group) => Math.max(most, storedBytesOf(group)), 0);
+  return { description, notes: [], groupBytes, columns };
 };
 
 /** Matches control characters. Text has none, while the bytes of nearly every hash include some. */

@@ -1,5 +1,6 @@
 /** Opens a file of any format but Parquet. The Vault and the plugin get the same rows from it. */
 import type { Mapping } from '@scs/protocol/resources';
+import type { FilePlace } from './bytes.ts';
 import { withoutCopiedColumns } from './copied-columns.ts';
 import { csvLayout, csvRows, delimitedBy } from './csv.ts';
 import type { ImportError } from '../import-error.ts';
@@ -10,7 +11,7 @@ import { workbookRows } from './workbook.ts';
 
 /** `wanted` are the names of the columns that will be read. Throws ImportError. */
 export const textRows = async (
-  { path, format }: { readonly path: string; readonly format: Exclude<FileFormat, 'parquet'> },
+  { path, format }: { readonly path: FilePlace; readonly format: Exclude<FileFormat, 'parquet'> },
   wanted: readonly string[],
   { csv, sheet }: Pick<Mapping, 'csv' | 'sheet'>,
   onRaggedRow?: (fault: ImportError) => void,

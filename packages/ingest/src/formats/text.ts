@@ -1,11 +1,10 @@
 /** Reads a file's bytes and text in chunks, whatever its compression and encoding. */
 import { isAscii, isUtf8 } from 'node:buffer';
-import { createReadStream } from 'node:fs';
 import { pipeline } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
 import { createGunzip } from 'node:zlib';
 import type { fileFormats } from '@scs/protocol/resources';
 import { strictDecoder } from '@scs/runtime';
+import { openBytes, piecesOf, type FilePlace } from './bytes.ts';
 import { CONVERSIONS } from './conversions.ts';
 import { ImportError } from '../import-error.ts';
 
@@ -55,12 +54,16 @@ const SIGNATURES: readonly Signature[] = [
 ];
 const signatureOf = (start: string): Signature | undefined =>
   SIGNATURES.find(([begins]) => (typeof begins === 'string' ? start.startsWith(begins) : begins.test(start)));
-const readFirstBytes = (path: string): Promise<Buffer> => buffer(createReadStream(path, { end: SIGNATURE_BYTES - 1 }));
+const readFirstBytes = async (path: FilePlace): Promise<Buffer> => {
+  await using file = await openBytes(path);
+  return await file.read(0, SIGNATURE_BYTES);
+};
 /** Returns the file's first 256 bytes, one character for each. */
-export const readFileStart = async (path: string): Promise<string> => (await readFirstBytes(path)).toString('latin1');
+export const readFileStart = async (path: FilePlace): Promise<string> =>
+  (await readFirstBytes(path)).toString('latin1');
 
 export const isGzip = (start: Uint8Array): boolean => start[0] === 0x1f && start[1] === 0x8b;
-export const isGzipFile = async (path: string): Promise<boolean> => isGzip(await readFirstBytes(path));
+export const isGzipFile = async (path: FilePlace): Promise<boolean> => isGzip(await readFirstBytes(path));
 
 /** Its advice has a command for the file. A Vault knows only the path of its own copy. */
 export class ConvertibleFileError extends ImportError {
@@ -89,12 +92,16 @@ export const unreadableFileError = (format: string, why: string, where = ''): Im
 const codeOf = (error: unknown): string => (error instanceof Error && 'code' in error ? String(error.code) : '');
 
 /** Yields the file's bytes, decompressed if it is gzip. Throws ImportError. */
-export const readFileChunks = async function* (path: string, pieceBytes = CHUNK_BYTES): AsyncGenerator<Buffer, void> {
-  const isPacked = await isGzipFile(path);
-  const file = createReadStream(path, { highWaterMark: pieceBytes });
+export const readFileChunks = async function* (
+  path: FilePlace,
+  pieceBytes = CHUNK_BYTES,
+): AsyncGenerator<Buffer, void> {
+  await using file = await openBytes(path);
+  const isPacked = isGzip(await file.read(0, SIGNATURE_BYTES));
+  const pieces = piecesOf(file, pieceBytes);
   let size = 0;
   try {
-    const stream = isPacked ? pipeline(file, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined) : file;
+    const stream = isPacked ? pipeline(pieces, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined) : pieces;
     for await (const piece of stream as AsyncIterable<Buffer>) {
       size += piece.length;
       if (size > MAX_FILE_BYTES)
@@ -107,7 +114,7 @@ export const readFileChunks = async function* (path: string, pieceBytes = CHUNK_
   }
 };
 
-const firstChunk = async (path: string): Promise<Buffer> => {
+const firstChunk = async (path: FilePlace): Promise<Buffer> => {
   for await (const piece of readFileChunks(path)) return piece;
   return Buffer.alloc(0);
 };
@@ -115,13 +122,13 @@ const firstChunk = async (path: string): Promise<Buffer> => {
  * Detects the format from the first bytes, with CSV as the default. Throws ImportError if the file
  * is damaged gzip.
  */
-export const formatOfFile = async (path: string): Promise<FileFormat> => {
+export const formatOfFile = async (path: FilePlace): Promise<FileFormat> => {
   const start = (await firstChunk(path)).toString('latin1', 0, SIGNATURE_BYTES);
   const [, , format] = signatureOf(start) ?? [];
   return format ?? 'csv';
 };
 /** Checks whether the file has nothing but white space and a byte order mark, packed or not. */
-export const isEmptyFile = async (path: string): Promise<boolean> => {
+export const isEmptyFile = async (path: FilePlace): Promise<boolean> => {
   const { encoding } = strictDecoder(await firstChunk(path));
   for await (const text of readTextChunks(path, encoding))
     if (text === undefined || /[^ \r\n]/.test(text)) return false;
@@ -152,7 +159,7 @@ export interface FileHead {
 }
 /** Reads the beginning of a text file. Throws ImportError if it is not text. */
 export const readFileHead = async (
-  path: string,
+  path: FilePlace,
   given: string | undefined,
   format: FileFormat = 'csv',
 ): Promise<FileHead> => {
@@ -184,7 +191,7 @@ const textBeforeInvalidByte = (chunk: Buffer, encoding: string): string => {
  * Yields the text without a byte order mark. At an invalid byte, it yields `undefined` and ends.
  */
 export const readTextChunks = async function* (
-  path: string,
+  path: FilePlace,
   encoding: string,
 ): AsyncGenerator<string | undefined, void> {
   let undecoded: Buffer = Buffer.alloc(0);

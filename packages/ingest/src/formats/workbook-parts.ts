@@ -1,7 +1,9 @@
 /** Streams the XML parts of an Excel workbook (ECMA-376), which is a ZIP archive. */
+import { Readable } from 'node:stream';
 import { crc32 } from 'node:zlib';
 import { SaxesParser } from 'saxes';
-import { openPromise, type Entry } from 'yauzl';
+import { fromRandomAccessReaderPromise, RandomAccessReader, type Entry, type ZipFile } from 'yauzl';
+import { openBytes, piecesOf, type FileBytes, type FilePlace } from './bytes.ts';
 import { MAX_ROW_LENGTH } from './csv.ts';
 import { ImportError } from '../import-error.ts';
 import { unreadableFileError } from './text.ts';
@@ -33,16 +35,41 @@ const refusal = (error: unknown): unknown => {
 };
 
 interface Archive {
-  readonly zip: Awaited<ReturnType<typeof openPromise>>;
+  readonly zip: ZipFile;
   /** By their names in lower case. */
   readonly entries: ReadonlyMap<string, Entry>;
 }
 
-const openArchive = async (path: string): Promise<Archive> => {
+const PIECE_BYTES = 64 * 1024;
+class ArchiveReader extends RandomAccessReader {
+  readonly #file: FileBytes & AsyncDisposable;
+
+  constructor(file: FileBytes & AsyncDisposable) {
+    super();
+    this.#file = file;
+  }
+  override _readStreamForRange(start: number, end: number): Readable {
+    return Readable.from(piecesOf(this.#file, PIECE_BYTES, start, end), { objectMode: false });
+  }
+  /** The inherited method does not count the bytes, so it would miss that a file is cut short. */
+  override read(buffer: Buffer, offset: number, length: number, position: number, done: ReadCallback): void {
+    this.#file.read(position, length).then((bytes) => done(null, bytes.copy(buffer, offset)), done);
+  }
+  override close(done: (error: Error | null) => void): void {
+    this.#file[Symbol.asyncDispose]().then(() => done(null), done);
+  }
+}
+type ReadCallback = (error: Error | null, bytesRead?: number) => void;
+
+const openArchive = async (path: FilePlace): Promise<Archive> => {
   const entries = new Map<string, Entry>();
-  const zip = await openPromise(path, { autoClose: false }).catch((error: unknown) => {
-    throw refusal(error);
-  });
+  const file = await openBytes(path);
+  const zip = await fromRandomAccessReaderPromise(new ArchiveReader(file), file.size, { autoClose: false }).catch(
+    async (error: unknown) => {
+      await file[Symbol.asyncDispose]();
+      throw refusal(error);
+    },
+  );
   try {
     if (zip.entryCount > MAX_PARTS) throw unreadableFileError('xlsx', `it has more than ${MAX_PARTS} parts`);
     for await (const entry of zip.eachEntry()) entries.set(entry.fileName.toLowerCase(), entry);
@@ -99,7 +126,7 @@ const streamPart = async function* (
 };
 
 /** Opens the archive, which the caller must close. Throws ImportError. */
-export const openWorkbook = async (path: string): Promise<WorkbookParts> => {
+export const openWorkbook = async (path: FilePlace): Promise<WorkbookParts> => {
   const archive = await openArchive(path);
   return {
     stream: (name, maxBytes, visitor) => streamPart(archive, name, maxBytes, visitor),

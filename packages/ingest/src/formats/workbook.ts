@@ -2,6 +2,7 @@
  * Reads one sheet of an Excel workbook. Cells keep their values and lose their looks, except that
  * a format decides which numbers are dates, and which codes have leading zeros.
  */
+import type { FilePlace } from './bytes.ts';
 import { foldColumnName } from '../column-names.ts';
 import { formatColumnNames } from '../fields.ts';
 import { HeaderError, ImportError } from '../import-error.ts';
@@ -225,7 +226,7 @@ class SheetVisitor implements XmlVisitor {
 type OnMerged = (lastLine: number) => void;
 
 const sheetRows = async function* (
-  path: string,
+  path: FilePlace,
   book: Workbook,
   { part }: Sheet,
   onMerged?: OnMerged,
@@ -277,7 +278,7 @@ const unreadNotes = (header: TypedRow, unreadSheets: readonly Sheet[]): ImportNo
 };
 
 /** Skips the rows that repeat the header. */
-const rowsBelowHeader = async (path: string, book: Workbook, sheet: Sheet, header: TypedRow): Promise<FileRows> => {
+const rowsBelowHeader = async (path: FilePlace, book: Workbook, sheet: Sheet, header: TypedRow): Promise<FileRows> => {
   const names = namesIn(header);
   let hasMergedCells = false;
   const onMerged: OnMerged = (lastLine) => {
@@ -299,7 +300,7 @@ const rowsBelowHeader = async (path: string, book: Workbook, sheet: Sheet, heade
 };
 
 /** Without `named`, it reads the first visible sheet with a header. Throws ImportError. */
-export const workbookRows = async (path: string, wanted: readonly string[], named?: string): Promise<FileRows> => {
+export const workbookRows = async (path: FilePlace, wanted: readonly string[], named?: string): Promise<FileRows> => {
   const start = await readFileStart(path);
   if (!start.startsWith('PK\x03\x04'))
     throw (

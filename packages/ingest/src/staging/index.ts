@@ -69,6 +69,7 @@ export {
   type FileTable,
   type ImportFile,
   type OpenTable,
+  type FileCopy,
   type TableHost,
   type TableRequest,
 } from './table.ts';

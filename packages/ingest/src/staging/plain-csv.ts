@@ -4,7 +4,7 @@
  * first.
  */
 import { isUtf8 } from 'node:buffer';
-import { open } from 'node:fs/promises';
+import { openBytes, release, type FilePlace } from '../formats/bytes.ts';
 import { escapeForRegex, type CsvLayout } from '../formats/csv.ts';
 import type { FileRows } from '../formats/rows.ts';
 
@@ -74,7 +74,7 @@ class LineCounter {
  * Counts the rows below the header. Returns undefined unless the file is RFC 4180 in UTF-8, with
  * one header in line 1, rows of that width and no empty rows.
  */
-export const countStrictCsv = async (path: string, layout: CsvLayout): Promise<number | undefined> => {
+export const countStrictCsv = async (path: FilePlace, layout: CsvLayout): Promise<number | undefined> => {
   const { encoding, delimiter, lead, names } = layout;
   if (encoding !== 'utf-8' || !DELIMITERS.includes(delimiter) || names.length > MAX_COLUMNS) return undefined;
   const lineEnd = /^[^\r\n]+(\r?\n)$/.exec(lead)?.[1];
@@ -87,10 +87,9 @@ export const countStrictCsv = async (path: string, layout: CsvLayout): Promise<n
     return counter.takeText(row) === row.length;
   };
 
-  await using file = await open(path);
-  const buffer = Buffer.allocUnsafe(READ_BYTES);
+  await using file = await openBytes(path);
   for (let position = 0; ;) {
-    const bytes = buffer.subarray(0, (await file.read({ buffer, position })).bytesRead);
+    const bytes = await file.read(position, READ_BYTES);
     const taken = counter.takeBytes(bytes);
     if (taken === 0) {
       const isAtEnd = bytes.length === 0 || takeLastRow(bytes);
@@ -98,6 +97,7 @@ export const countStrictCsv = async (path: string, layout: CsvLayout): Promise<n
     }
     if (!isUtf8(bytes.subarray(0, taken))) return undefined;
     position += taken;
+    release(bytes);
   }
 };
 

@@ -1,9 +1,7 @@
 /** Exposes a file as an SQL table, with DuckDB's auto-detection turned off. */
-import { randomUUID } from 'node:crypto';
-import { rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { Mapping } from '@scs/protocol/resources';
+import type { FilePlace } from '../formats/bytes.ts';
 import { bytesReading, CONTROL_CHARACTER, inspectParquet } from '../formats/parquet.ts';
 import { foldColumnName } from '../column-names.ts';
 import { ImportError, RowError } from '../import-error.ts';
@@ -25,23 +23,27 @@ import { countStrictCsv, rewriteAsStrictCsv } from './plain-csv.ts';
 export type { FileTable, TableColumn };
 
 export interface ImportFile {
-  readonly path: string;
+  readonly path: FilePlace;
   readonly format: FileFormat;
   /** A text file's encoding, which overrides the mapping's. */
   readonly encoding?: string | undefined;
 }
+export interface FileCopy {
+  readonly path: FilePlace;
+  readonly remove: () => PromiseLike<void>;
+}
 /** The parts of a Vault's store that reading a file needs. A trial has its own. */
 export interface TableHost {
   readonly database: { read<T>(work: (sql: Sql) => Promise<T>): Promise<T> };
-  /** A file that DuckDB can't read as it is gets a copy in this folder. */
-  readonly folders: { readonly incoming: string };
+  /** Stores the copy of a file that DuckDB can't read as it is. */
+  writeCopy(text: AsyncIterable<string>): Promise<FileCopy>;
   hasFreeSpace(): Promise<boolean>;
 }
 
 export const damaged = (format: FileFormat): ImportError => unreadableFileError(format, 'it is cut short or damaged');
 /** Matches errors that the file did not cause: a full disk, no memory or a broken store. */
 const STORE_FAILURE =
-  /No space left|out of disk space|Out of Memory Error|FATAL Error|has been invalidated|INTERNAL Error|Constraint Error/i;
+  /No space left|out of disk space|Out of Memory Error|FATAL Error|has been invalidated|INTERNAL Error|Constraint Error|^HTTP Error|^IO Error: .* error for HTTP/i;
 /**
  * DuckDB's errors about files that may be undamaged, each with the reason that the user is shown.
  */
@@ -72,7 +74,8 @@ export const withFormatErrors = async <T>(
 
 const ROW_NUMBER_SQL = 'row_number() OVER ()';
 /** Escapes glob characters, or DuckDB would match `sales[1].csv` to `sales1.csv`. */
-const fileSql = (path: string): string => quoteLiteral(path.replaceAll(/[*?[]/g, '[$&]'));
+const fileSql = (path: FilePlace): string =>
+  quoteLiteral(typeof path === 'string' ? path.replaceAll(/[*?[]/g, '[$&]') : path.url);
 
 type Query = (select: string) => Promise<readonly Row[]>;
 /**
@@ -109,12 +112,24 @@ const withBytesRead = async (query: Query, source: string, column: TableColumn):
   return { ...column, ...reading, sql: isHex ? `lower(hex(${sql}))` : `try(decode(${sql}))` };
 };
 
+const MAX_PREFETCHED_BYTES = 256 * 1024 ** 2;
+/**
+ * From a URL, each of DuckDB's threads fetches a whole row group into memory. If that could exhaust it, DuckDB is told
+ * to read page by page, which is slower. The setting stays, because nobody here knows when all such files are closed.
+ */
+const limitPrefetching = async (query: Query, groupBytes: number): Promise<void> => {
+  const [settings] = await query("SELECT current_setting('threads') AS threads");
+  if (groupBytes * Number(settings!['threads']) > MAX_PREFETCHED_BYTES)
+    await query('SET GLOBAL disable_parquet_prefetching = true');
+};
+
 /** Opens a Parquet file. Without `wanted` names, all columns will be read. Throws ImportError. */
-const parquetTable = async (store: TableHost, path: string, wanted?: readonly string[]): Promise<FileTable> => {
+const parquetTable = async (store: TableHost, path: FilePlace, wanted?: readonly string[]): Promise<FileTable> => {
   const format = 'parquet';
   const facts = await inspectParquet(path);
   const source = `read_parquet(${fileSql(path)}, hive_partitioning = false)`;
   const query: Query = (select) => store.database.read((sql) => withFormatErrors({ format }, () => sql.rows(select)));
+  if (typeof path !== 'string') await limitPrefetching(query, facts.groupBytes);
   const columns: TableColumn[] = [];
   for (const described of await columnsIn(query, source)) {
     const column = { ...described, ...facts.columns.get(described.name) };
@@ -129,12 +144,15 @@ const parquetTable = async (store: TableHost, path: string, wanted?: readonly st
     : 'file_row_number + 1';
   return { format, source, number, rows: stated!['num_rows'] as bigint, columns, shape: '', notes: facts.notes };
 };
+const SERVED_BUFFER_BYTES = 4 * MAX_ROW_LENGTH;
 /** `path` has the rows as strict CSV. */
-const csvTable = (path: string, delimiter: string, format: FileFormat, rows: FileRows): FileTable => {
+const csvTable = (path: FilePlace, delimiter: string, format: FileFormat, rows: FileRows): FileTable => {
   const columns = rows.columns.map((column, i) => ({ ...column, sql: `c${i}` }));
   const types = columns.map(({ sql, type }) => `${sql}: '${type}'`).join(', ');
+  // A statement that needs only the first rows would have 32 MB decrypted for it.
+  const buffer = typeof path === 'string' ? '' : `, buffer_size = ${SERVED_BUFFER_BYTES}`;
   const source = `read_csv(${fileSql(path)}, header = true, auto_detect = false, columns = {${types}},
-    delim = ${quoteLiteral(delimiter)}, quote = '"', escape = '"', strict_mode = true, compression = 'none', hive_partitioning = false, max_line_size = ${MAX_ROW_LENGTH})`;
+    delim = ${quoteLiteral(delimiter)}, quote = '"', escape = '"', strict_mode = true, compression = 'none', hive_partitioning = false, max_line_size = ${MAX_ROW_LENGTH}${buffer})`;
   return {
     format,
     source,
@@ -192,26 +210,22 @@ export interface OpenTable {
 }
 
 /** A file that DuckDB can read: the user's own, or a copy. */
-interface StrictCsv {
-  readonly path: string;
+interface StrictCsv extends FileCopy {
   readonly delimiter: string;
   readonly rowCount: number;
 }
 
 /** Undefined unless the file is strict CSV as it is, and no copy of a column is left out. */
-const asStrictCsv = async (path: string, { layout, columns }: FileRows): Promise<StrictCsv | undefined> => {
+const asStrictCsv = async (path: FilePlace, { layout, columns }: FileRows): Promise<StrictCsv | undefined> => {
   if (layout?.names.length !== columns.length) return undefined;
   const rowCount = await countStrictCsv(path, layout);
-  return rowCount === undefined ? undefined : { path, delimiter: layout.delimiter, rowCount };
+  return rowCount === undefined
+    ? undefined
+    : { path, remove: () => Promise.resolve(), delimiter: layout.delimiter, rowCount };
 };
 
 const CHUNKS_PER_PROGRESS_LINE = 400;
-const writeStrictCsv = async (
-  store: TableHost,
-  path: string,
-  rows: FileRows,
-  progress: Progress,
-): Promise<StrictCsv> => {
+const writeStrictCsv = async (store: TableHost, rows: FileRows, progress: Progress): Promise<StrictCsv> => {
   let chunks = 0;
   let rowCount = 0;
   const beforeChunk = async (chunkRows: number): Promise<void> => {
@@ -220,8 +234,8 @@ const writeStrictCsv = async (
     chunks++;
     if (chunks % CHUNKS_PER_PROGRESS_LINE === 0) progress('still reading the file', LOGGED);
   };
-  await writeFile(path, rewriteAsStrictCsv(rows, beforeChunk), { mode: 0o600 });
-  return { path, delimiter: ',', rowCount };
+  const copy = await store.writeCopy(rewriteAsStrictCsv(rows, beforeChunk));
+  return { ...copy, delimiter: ',', rowCount };
 };
 
 /** `inputs` names the columns that the computed columns read. */
@@ -241,18 +255,16 @@ const openFile = async (
   const reading = { csv: { ...rules.csv, encoding }, sheet: rules.sheet };
   const rows = await textRows({ path, format }, wanted ?? [], reading, onRaggedRow);
   onColumns?.(rows.columns);
-  const copy = join(store.folders.incoming, randomUUID());
   try {
-    const csv = (await asStrictCsv(path, rows)) ?? (await writeStrictCsv(store, copy, rows, progress));
+    const csv = (await asStrictCsv(path, rows)) ?? (await writeStrictCsv(store, rows, progress));
     const table = csvTable(csv.path, csv.delimiter, format, rows);
     const counted = csv.rowCount > 0 ? { ...table, rows: BigInt(csv.rowCount) } : table;
     return {
       table: partitioned(counted, name),
       located: (error) => withLine(error, rows),
-      close: () => rm(copy, { force: true }),
+      close: async () => csv.remove(),
     };
   } catch (error) {
-    await rm(copy, { force: true });
     throw await withLine(error, rows);
   }
 };

@@ -1,6 +1,7 @@
 /** A database and a folder, in which files are read as a Vault reads them. Nothing of it lasts. */
+import { randomUUID } from 'node:crypto';
 import { addAbortListener } from 'node:events';
-import { stat } from 'node:fs/promises';
+import { rm, stat, writeFile } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { join, resolve } from 'node:path';
 import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
@@ -15,7 +16,15 @@ import {
   textRows,
   type FileColumn,
 } from '@scs/ingest';
-import { openTable, sqlOn, type OpenTable, type Sql, type TableHost, type TableRequest } from '@scs/ingest/staging';
+import {
+  openTable,
+  sqlOn,
+  type FileCopy,
+  type OpenTable,
+  type Sql,
+  type TableHost,
+  type TableRequest,
+} from '@scs/ingest/staging';
 import { privateFolder, type PrivateFolder } from './private-folder.ts';
 
 /** Each thread needs memory of its own. With four, ten million rows take more than 1 GiB. */
@@ -35,7 +44,6 @@ export const inFile =
 export class Scratch implements TableHost, Disposable {
   readonly sql: Sql;
   readonly database: TableHost['database'] = { read: (work) => work(this.sql) };
-  readonly folders: TableHost['folders'];
   readonly signal: AbortSignal;
   readonly #interrupting: Disposable;
   readonly #folder: PrivateFolder;
@@ -56,7 +64,6 @@ export class Scratch implements TableHost, Disposable {
     this.#instance = instance;
     this.#connection = connection;
     this.sql = sqlOn(connection, 'memory', () => signal.throwIfAborted());
-    this.folders = { incoming: folder.path };
   }
 
   /** `signal` makes the work that is under way fail. Throws ScsError. */
@@ -75,6 +82,12 @@ export class Scratch implements TableHost, Disposable {
     const scratch = new Scratch(folder, instance, await instance.connect(), signal);
     closing.move();
     return scratch;
+  }
+
+  async writeCopy(text: AsyncIterable<string>): Promise<FileCopy> {
+    const path = join(this.#folder.path, randomUUID());
+    await writeFile(path, text, { mode: 0o600 });
+    return { path, remove: () => rm(path, { force: true }) };
   }
 
   /** A trial keeps no reserve, so a full disk shows when a write fails. */

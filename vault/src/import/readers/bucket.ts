@@ -3,7 +3,7 @@
  * interrupted download resumes if the object is unchanged.
  */
 import { createHash } from 'node:crypto';
-import { open, readdir, rm } from 'node:fs/promises';
+import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { quoteLiteral } from '@scs/protocol/core';
 import type { BucketPlace, S3Location } from '@scs/protocol/resources';
@@ -11,42 +11,46 @@ import { CloudError, PART_BYTES, S3Bucket, type Bucket } from '@scs/runtime/clou
 import { ImportError, LOGGED, MAX_FILE_BYTES } from '@scs/ingest';
 import { MAX_LOG_BYTES, unpackedText } from '@scs/ingest/staging';
 import { FETCHED_PREFIX } from '../../store/database/files.ts';
+import type { EncryptedFile } from '../../store/incoming/encrypted-file.ts';
+import type { Incoming } from '../../store/incoming/incoming.ts';
 import type { Progress } from '../import.ts';
 import type { FileStore, FileVersion } from './file-store.ts';
 
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
 
 /**
- * Downloads the object and returns its path. The file name identifies the object and its ETag, so a
- * download never resumes another version.
+ * Returns the name of an object's download, and removes those of its other versions. The name identifies the object and
+ * its ETag, so a download never resumes another version.
  */
+const downloadName = async (folder: string, object: string, etag: string): Promise<string> => {
+  const prefix = `${FETCHED_PREFIX}${sha256(object).slice(0, 32)}-`;
+  const file = prefix + sha256(etag).slice(0, 16);
+  for (const other of await readdir(folder))
+    if (other.startsWith(prefix) && other !== file) await rm(join(folder, other), { force: true });
+  return file;
+};
+
 const download = async (
-  { folder, bucket, place }: { readonly folder: string; readonly bucket: Bucket; readonly place: string },
+  output: EncryptedFile,
+  bucket: Bucket,
   name: string,
   { bytes, etag }: FileVersion,
   progress: Progress,
-): Promise<string> => {
-  const object = FETCHED_PREFIX + sha256(`${place}|${name}`).slice(0, 32);
-  const file = `${object}-${sha256(etag).slice(0, 16)}`;
-  for (const other of await readdir(folder))
-    if (other.startsWith(`${object}-`) && other !== file) await rm(join(folder, other), { force: true });
-  const path = join(folder, file);
-  await using output = await open(path, 'a', 0o600);
+): Promise<void> => {
   // A crash may have truncated the last part, so it is fetched again.
-  const { size } = await output.stat();
-  let at = Math.min(size, bytes) - (Math.min(size, bytes) % PART_BYTES);
+  const fetched = Math.min(output.size, bytes);
+  let at = fetched - (fetched % PART_BYTES);
   await output.truncate(at);
   while (at < bytes) {
     const part = await bucket.range(name, at, Math.min(bytes, at + PART_BYTES) - 1, etag).catch((error: unknown) => {
       const isChanged = error instanceof CloudError && error.code === 'CloudConflict';
       throw isChanged ? new ImportError('FileChanged', 'the object was changed while it was read') : error;
     });
-    await output.appendFile(part);
+    await output.append(part);
     at += part.length;
     progress(`fetching, ${Math.floor((100 * at) / bytes)} %`, LOGGED);
   }
   await output.sync();
-  return path;
 };
 
 /**
@@ -67,8 +71,7 @@ const secretSql = async (bucket: S3Bucket, { bucket: name, region, endpoint }: S
   return `CREATE TEMPORARY SECRET (TYPE s3, ${options.join(', ')}, USE_SSL ${!endpoint?.startsWith('http:')})`;
 };
 
-/** Downloads go to `folder`. */
-export const bucketFiles = (bucket: Bucket, location: BucketPlace, folder: string): FileStore => {
+export const bucketFiles = (bucket: Bucket, location: BucketPlace, incoming: Incoming): FileStore => {
   const root = 'container' in location ? `${location.account}:${location.container}` : location.bucket;
   const place = `${location.endpoint ?? ''}/${root}/${location.prefix}`;
   const listed = new Map<string, FileVersion>();
@@ -88,10 +91,12 @@ export const bucketFiles = (bucket: Bucket, location: BucketPlace, folder: strin
     withFile: async (name, version, say, use) => {
       if (version.bytes > MAX_FILE_BYTES)
         throw new ImportError('FileTooLarge', `the file has more than ${MAX_FILE_BYTES} bytes; split it`);
-      const path = await download({ folder, bucket, place }, name, version, say);
+      const kept = await downloadName(incoming.folder, `${place}|${name}`, version.etag);
       // After a failure the download stays for the next attempt.
-      const result = await use(path);
-      await rm(path, { force: true });
+      await using file = await incoming.open(kept, { isKept: true });
+      await download(file.content, bucket, name, version, say);
+      const result = await use(file);
+      await rm(join(incoming.folder, kept), { force: true });
       return result;
     },
     forEngine: async (path) => {

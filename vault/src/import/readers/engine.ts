@@ -9,7 +9,7 @@ import { once } from 'node:events';
 import { rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { getCACertificates } from 'node:tls';
-import { ImportError, LOGGED, MAX_FILE_BYTES } from '@scs/ingest';
+import { ImportError, LOGGED, MAX_FILE_BYTES, type ServedFile } from '@scs/ingest';
 import { quoteLiteral } from '@scs/protocol/core';
 import { agentProxy, sleep } from '@scs/runtime';
 import { storageFullError } from '@scs/ingest/staging';
@@ -28,6 +28,7 @@ export interface Engine {
   readonly scratch: string;
 }
 export interface EngineOptions {
+  /** The extensions besides httpfs. */
   readonly extensions: readonly string[];
   /** Statements that run before the engine is locked. */
   readonly setup: readonly string[];
@@ -53,14 +54,21 @@ const [PROGRAM, ...ARGUMENTS] = import.meta.filename.endsWith('.ts')
 /** The temporary files of one engine. */
 interface EngineFiles {
   /** The Parquet file that the engine writes. */
-  readonly copy: string;
+  readonly copy: ServedFile;
   /** The certificates that this process trusts. */
   readonly authorities: string;
   readonly scratch: string;
 }
 
+/** DuckDB writes only to S3's kind of URL. */
+const s3UrlOf = ({ url }: ServedFile): string => `s3:/${new URL(url).pathname}`;
+/** Leads that URL to the Vault's own server, which asks for no credentials. */
+const copySecretSql = (copy: ServedFile): string =>
+  `CREATE TEMPORARY SECRET own_copy (TYPE s3, SCOPE ${quoteLiteral(s3UrlOf(copy))}, ENDPOINT ${quoteLiteral(new URL(copy.url).host)},
+     KEY_ID '', SECRET '', URL_STYLE 'path', USE_SSL false)`;
+
 /** Rejects if the copy outgrows its limits or stands still. Returns once `signal` aborts. */
-const watch = async ({ store }: Reading, path: string, say: Progress, signal: AbortSignal): Promise<void> => {
+const watch = async ({ store }: Reading, copy: ServedFile, say: Progress, signal: AbortSignal): Promise<void> => {
   let size = 0;
   let grewAt = Date.now();
   let saidAt = Date.now();
@@ -68,9 +76,8 @@ const watch = async ({ store }: Reading, path: string, say: Progress, signal: Ab
     await sleep(WATCH_MS, signal);
     if (signal.aborted) return;
     const now = Date.now();
-    const currentSize = (await stat(path).catch(() => undefined))?.size ?? 0;
-    if (currentSize !== size) {
-      size = currentSize;
+    if (copy.size !== size) {
+      size = copy.size;
       grewAt = now;
     }
     if (size > MAX_FILE_BYTES)
@@ -98,6 +105,7 @@ const forkEngine = ({ store }: Reading, { environment }: EngineOptions, { author
 
 /** Returns the engine whose statements run in `child`. Each of them rejects once `failed` does. */
 const connectTo = (
+  { store }: Reading,
   child: ChildProcess,
   failed: Promise<never>,
   { explain }: EngineOptions,
@@ -108,22 +116,22 @@ const connectTo = (
     child.send(sql, () => undefined);
     const reply = await Promise.race([replied, failed]);
     if ('rows' in reply) return reply.rows;
-    if (/No space left on device/.test(reply.error)) throw storageFullError();
+    if (!(await store.hasFreeSpace())) throw storageFullError();
     if (reply.error.startsWith('Out of Memory'))
       throw new ImportError('SourceUnavailable', 'its copy needs more memory; raise spec.resources.memoryMiB');
     throw explain(reply.error);
   };
   const copy: Engine['copy'] = async (select) => {
     const options = "FORMAT parquet, ROW_GROUP_SIZE_BYTES '16MB', USE_TMP_FILE false";
-    const [result] = await rows(`COPY (${select}) TO ${quoteLiteral(files.copy)} (${options})`);
+    const [result] = await rows(`COPY (${select}) TO ${quoteLiteral(s3UrlOf(files.copy))} (${options})`);
     return Number(result!['Count']);
   };
-  const copied = `read_parquet(${quoteLiteral(files.copy)}, hive_partitioning = false)`;
+  const copied = `read_parquet(${quoteLiteral(s3UrlOf(files.copy))}, hive_partitioning = false)`;
   return { rows, copy, copied, scratch: files.scratch };
 };
 
 const loadExtensions = async ({ rows }: Engine, { places }: Reading, { extensions }: EngineOptions): Promise<void> => {
-  for (const name of extensions) {
+  for (const name of ['httpfs', ...extensions]) {
     const file = join(places.extensions ?? '', `${name}.duckdb_extension`);
     if (!(await stat(file).catch(() => undefined)))
       throw new ImportError('SourceUnavailable', `the Vault's image lacks DuckDB's extension ${name}`);
@@ -135,18 +143,23 @@ const loadExtensions = async ({ rows }: Engine, { places }: Reading, { extension
 const lockDown = async (
   { rows }: Engine,
   { places }: Reading,
-  { extensions, setup, folders = [] }: EngineOptions,
+  { setup, folders = [] }: EngineOptions,
   files: EngineFiles,
 ): Promise<void> => {
   const memoryMiB = Math.floor((places.copyMemoryBytes ?? DEFAULT_MEMORY_BYTES) / 1024 ** 2);
   const readableFolders = [...folders, files.scratch].map((folder) => quoteLiteral(`${folder}/`));
-  const settings = [`memory_limit = '${memoryMiB}MiB'`, 'threads = 2', 'preserve_insertion_order = false'];
-  if (extensions.includes('httpfs')) settings.push(`ca_cert_file = ${quoteLiteral(files.authorities)}`);
-  settings.push(
-    `allowed_paths = [${quoteLiteral(files.copy)}]`,
+  const settings = [
+    `memory_limit = '${memoryMiB}MiB'`,
+    'threads = 2',
+    'preserve_insertion_order = false',
+    `ca_cert_file = ${quoteLiteral(files.authorities)}`,
+    // The copy's parts must arrive in order. This limit gives them the least size, 5 MiB.
+    's3_uploader_thread_limit = 1',
+    "s3_uploader_max_filesize = '50GB'",
+    `allowed_paths = [${quoteLiteral(s3UrlOf(files.copy))}]`,
     `allowed_directories = [${readableFolders.join(', ')}]`,
-  );
-  await rows([...settings.map((setting) => `SET ${setting}`), ...setup].join(';'));
+  ];
+  await rows([...settings.map((setting) => `SET ${setting}`), copySecretSql(files.copy), ...setup].join(';'));
   await rows('SET enable_external_access = false; SET lock_configuration = true');
 };
 
@@ -167,7 +180,7 @@ const runEngine = async <T>(
   });
   // The rejection must not count as unhandled while no statement waits for it.
   failed.catch(() => undefined);
-  const engine = connectTo(child, failed, options, files);
+  const engine = connectTo(reading, child, failed, options, files);
   try {
     await loadExtensions(engine, reading, options);
     await lockDown(engine, reading, options, files);
@@ -180,7 +193,7 @@ const runEngine = async <T>(
 };
 
 /**
- * Runs `work` in an engine, ends the engine, and then calls `use` with the path of the copy, which
+ * Runs `work` in an engine, ends the engine, and then calls `use` with the copy, which
  * is removed afterwards. Throws ImportError, and StoreError if the volume is full.
  */
 export const withCopy = async <T, Result>(
@@ -188,15 +201,16 @@ export const withCopy = async <T, Result>(
   options: EngineOptions,
   say: Progress,
   work: (engine: Engine) => Promise<T>,
-  use: (path: string, outcome: T) => Promise<Result>,
+  use: (copy: ServedFile, outcome: T) => Promise<Result>,
 ): Promise<Result> => {
   const path = join(reading.store.folders.incoming, randomUUID());
-  const files: EngineFiles = { copy: path, authorities: `${path}.crt`, scratch: `${path}.d` };
+  await using copy = await reading.store.incoming.open(randomUUID(), { isWritable: true });
+  const files: EngineFiles = { copy, authorities: `${path}.crt`, scratch: `${path}.d` };
   try {
     await writeFile(files.authorities, getCACertificates().join('\n'));
     const outcome = await runEngine(reading, options, files, say, work);
-    return await use(path, outcome);
+    return await use(copy, outcome);
   } finally {
-    for (const file of [files.copy, files.authorities, files.scratch]) await rm(file, { force: true, recursive: true });
+    for (const file of [files.authorities, files.scratch]) await rm(file, { force: true, recursive: true });
   }
 };

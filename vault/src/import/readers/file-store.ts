@@ -1,5 +1,6 @@
 /** The port to where a source's files lie: the import volume or a bucket. */
 import type { Source } from '@scs/protocol/resources';
+import type { FilePlace } from '@scs/ingest';
 import type { Progress } from '../delivery/delivery.ts';
 
 export interface FileVersion {
@@ -17,12 +18,12 @@ export interface FileStore {
   readonly list: (path: string) => Promise<readonly string[] | undefined>;
   readonly stat: (name: string) => Promise<FileVersion>;
   readonly readText: (name: string) => Promise<string>;
-  /** Calls `use` with the path of that version of the file on this machine. */
+  /** Calls `use` with that version of the file on this machine. */
   readonly withFile: <T>(
     name: string,
     version: FileVersion,
     say: Progress,
-    use: (path: string) => Promise<T>,
+    use: (path: FilePlace) => Promise<T>,
   ) => Promise<T>;
   /** Returns DuckDB's name for a folder, and the statements that let it read there. */
   readonly forEngine: (folder: string) => Promise<{ readonly url: string; readonly setup: readonly string[] }>;

@@ -2,9 +2,6 @@
  * Reads a file, or the files of a folder. Each is one delivery. A file that has not changed since
  * it was read is not opened, so a read costs what is new.
  */
-import { randomUUID } from 'node:crypto';
-import { rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { fileFormats, type Source } from '@scs/protocol/resources';
 import {
   formatColumnNames,
@@ -14,6 +11,7 @@ import {
   LOGGED,
   readFileChunks,
   type FileFormat,
+  type FilePlace,
 } from '@scs/ingest';
 import { sleep } from '@scs/runtime';
 import { isDeepStrictEqual } from 'node:util';
@@ -42,21 +40,16 @@ const awaitRest = async (
 /** An object with `Content-Encoding: gzip` arrives packed, but some formats need random access. */
 const deliverUnpacked = async (
   reading: Reading,
-  path: string,
+  path: FilePlace,
   format: FileFormat,
   say: Progress,
   how: Delivery,
 ): Promise<ImportResult> => {
   const isPacked = (format === 'parquet' || format === 'xlsx') && (await isGzipFile(path));
   if (!isPacked) return reading.deliver({ path, format }, say, how);
-  const unpacked = join(reading.store.folders.incoming, randomUUID());
-  try {
-    say('unpacking', LOGGED);
-    await writeFile(unpacked, readFileChunks(path), { mode: 0o600 });
-    return await reading.deliver({ path: unpacked, format }, say, how);
-  } finally {
-    await rm(unpacked, { force: true });
-  }
+  say('unpacking', LOGGED);
+  await using unpacked = await reading.store.incoming.write(readFileChunks(path));
+  return await reading.deliver({ path: unpacked, format }, say, how);
 };
 
 interface FileSource {

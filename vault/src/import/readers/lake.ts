@@ -161,7 +161,7 @@ const readTable = async (find: TableFinder, reading: Reading, say: Progress): Pr
 
   const { url, setup } = await files.forEngine(folder);
   const options: EngineOptions = {
-    extensions: ['httpfs', ...table.extensions],
+    extensions: table.extensions,
     setup,
     folders: withHadoopAliases(url),
     explain,

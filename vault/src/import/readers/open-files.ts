@@ -8,7 +8,7 @@ import { volumeFiles } from './volume.ts';
 
 export const fileStoreOf = ({ store, source, places }: Reading): FileStore => {
   const place = bucketPlaceOf(source);
-  if (place) return bucketFiles(places.bucket(place), place, store.folders.incoming);
+  if (place) return bucketFiles(places.bucket(place), place, store.incoming);
   if (places.folder === undefined) throw new ImportError('FileMissing', 'spec.sources needs spec.importVolumeClaim');
   return volumeFiles(places.folder);
 };

@@ -9,7 +9,7 @@
 import { randomUUID } from 'node:crypto';
 import { quoteIdentifier } from '@scs/protocol/core';
 import type { PostgresSource } from '@scs/protocol/resources';
-import { cursorProblem, ImportError, importNote, LOGGED, passGate, type ImportNote } from '@scs/ingest';
+import { cursorProblem, ImportError, importNote, LOGGED, passGate, type FilePlace, type ImportNote } from '@scs/ingest';
 import { contentOf } from '../content.ts';
 import { sourceNameOf, tableReadName } from '../delivery/delivery.ts';
 import { changeLogNote } from '../delivery/keys.ts';
@@ -168,7 +168,7 @@ const deliveryOf = (read: QueryRead, { isWhole, notes, rowSecurity }: CopiedRows
 };
 
 /** Imports the copy at `path` unless it equals the last one, and stores the next position. */
-const importCopy = async (read: QueryRead, path: string, copied: CopiedRows): Promise<ReadOutcome> => {
+const importCopy = async (read: QueryRead, path: FilePlace, copied: CopiedRows): Promise<ReadOutcome> => {
   const { reading, say, position, moveTo } = read;
   const { store, source, isComparing } = reading;
   const content = digestOf([(await contentOf(path)).digest, source.mapping]);

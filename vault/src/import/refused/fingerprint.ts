@@ -8,7 +8,7 @@
 import { createHmac, hash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import type { ConsentMapping } from '@scs/protocol/resources';
-import { readFileChunks } from '@scs/ingest';
+import { readFileChunks, type FilePlace } from '@scs/ingest';
 import {
   legibleDecisions,
   ROWS_PER_TURN,
@@ -40,7 +40,7 @@ export const keyedHash = ({ keys }: VaultStore, ...parts: readonly unknown[]): s
   hash('sha256', keys.subjectKey + JSON.stringify(parts)).slice(0, HASH_DIGITS);
 
 /** Hashes the content with and without its first line. */
-const contentDigests = async ({ keys }: VaultStore, path: string): Promise<string[]> => {
+const contentDigests = async ({ keys }: VaultStore, path: FilePlace): Promise<string[]> => {
   const whole = createHmac('sha256', keys.subjectKey);
   const body = createHmac('sha256', keys.subjectKey);
   let isBelowHeader = false;

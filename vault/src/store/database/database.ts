@@ -2,7 +2,7 @@
  * The Vault's database: a single DuckDB file, encrypted with AES-256-GCM along with its write-ahead
  * log and spill files. One connection writes, one transaction at a time. Reads and imports use
  * separate connections. DuckDB may access only the given folders. The only extension that it loads
- * is the signed httpfs, which provides the cipher for writing.
+ * is the signed httpfs, which provides the cipher for writing, and reads the files of imports.
  */
 import { statSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
@@ -28,7 +28,7 @@ export interface DatabaseOptions {
   readonly key: string;
   /** The path of `httpfs.duckdb_extension`, which must match DuckDB's version. */
   readonly httpfs: string;
-  /** Further folders that queries may read and write. */
+  /** Further folders and URLs that queries may read and write. */
   readonly folders: readonly string[];
   readonly memoryLimitBytes?: number;
   readonly threads?: number;
@@ -103,6 +103,16 @@ const instanceSettings = (options: DatabaseOptions, spillFolder: string): Record
   return settings;
 };
 
+/** The settings under which DuckDB reads an import's file from the Vault's own server. */
+const SERVED_FILE_SETTINGS = [
+  // A proxy must not learn the file's URL. Unlike curl, this client takes none from the environment.
+  "httpfs_client_implementation = 'httplib'",
+  "http_proxy = ''",
+  'allow_persistent_secrets = false',
+  'enable_external_file_cache = false',
+  "allowed_configs = ['disable_parquet_prefetching']",
+];
+
 /** Loads the cipher, attaches the file, confines DuckDB to its folders and locks its settings. */
 const attachAndRestrict = async (
   writer: DuckDBConnection,
@@ -114,6 +124,7 @@ const attachAndRestrict = async (
   loadedExtensions.add(options.httpfs);
   await writer.run('SET allow_unsigned_extensions = false');
   await writer.run('SET temp_file_encryption = true');
+  await writer.run(SERVED_FILE_SETTINGS.map((setting) => `SET GLOBAL ${setting}`).join(';'));
   // DuckDB reports a running statement's progress only with this setting, which belongs to a
   // connection and cannot be made once the configuration is locked.
   for (const connection of [writer, aside])

@@ -1,7 +1,6 @@
 /**
  * Files on the Vault's volume. The database starts as `vault.db`, and each rotation of the data key
- * creates a new generation: `store/vault-2.db` and so on. Files to import wait in `incoming`, in
- * plaintext.
+ * creates a new generation: `store/vault-2.db` and so on. Files to import wait in `incoming`.
  */
 import { readdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -32,9 +31,9 @@ export const removeOtherFiles = async (folder: string, file: string): Promise<vo
  * The name prefix of objects downloaded from buckets. They survive a restart, so that a download
  * can resume.
  */
-export const FETCHED_PREFIX = 'object-';
+export const FETCHED_PREFIX = 'download-';
 /**
- * The name prefix of the encrypted parts of files that commands send. They survive a restart too.
+ * The name prefix of the parts of files that commands send. They survive a restart too.
  */
 export const UPLOAD_PREFIX = 'upload-';
 /** Nobody knows whose rows a part holds, so an erasure removes all. */
