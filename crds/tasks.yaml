@@ -1442,14 +1442,33 @@ spec:
                   type: string
                   maxLength: 100
                   x-kubernetes-validations:
-                    - rule: self.matches('^(@(hourly|daily|weekly|monthly)|[0-9*/,-]+( +[0-9A-Za-z*/,?-]+){4})$')
+                    - optionalOldSelf: true
+                      rule: oldSelf.hasValue() && oldSelf.value() == self || self in ['@hourly', '@daily', '@midnight', '@weekly', '@monthly',
+                        '@yearly', '@annually'] ||
+                        self.lowerAscii().matches('^([*?]|(0*([1-5]?[0-9]))(-(0*([1-5]?[0-9])))?)(/0*[1-9][0-9]{0,8})?(,([*?]|(0*([1-5]?[0-9]))(-(0*([1-5]?[0-9])))?)(/0*[1-9][0-9]{0,8})?)*
+                        +([*?]|(0*(1?[0-9]|2[0-3]))(-(0*(1?[0-9]|2[0-3])))?)(/0*[1-9][0-9]{0,8})?(,([*?]|(0*(1?[0-9]|2[0-3]))(-(0*(1?[0-9]|2[0-3])))?)(/0*[1-9][0-9]{0,8})?)*
+                        +([*?]|(0*([1-9]|[12][0-9]|3[01]))(-(0*([1-9]|[12][0-9]|3[01])))?)(/0*[1-9][0-9]{0,8})?(,([*?]|(0*([1-9]|[12][0-9]|3[01]))(-(0*([1-9]|[12][0-9]|3[01])))?)(/0*[1-9][0-9]{0,8})?)*
+                        +([*?]|(0*([1-9]|1[0-2])|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0*([1-9]|1[0-2])|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/0*[1-9][0-9]{0,8})?(,([*?]|(0*([1-9]|1[0-2])|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(-(0*([1-9]|1[0-2])|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))?)(/0*[1-9][0-9]{0,8})?)*
+                        +([*?]|(0*([0-6])|sun|mon|tue|wed|thu|fri|sat)(-(0*([0-6])|sun|mon|tue|wed|thu|fri|sat))?)(/0*[1-9][0-9]{0,8})?(,([*?]|(0*([0-6])|sun|mon|tue|wed|thu|fri|sat)(-(0*([0-6])|sun|mon|tue|wed|thu|fri|sat))?)(/0*[1-9][0-9]{0,8})?)*$')
+                        && !self.lowerAscii().matches('(^|[
+                        ,])0*(1-0*[0-0]|2-0*[0-1]|3-0*[0-2]|4-0*[0-3]|5-0*[0-4]|6-0*[0-5]|7-0*[0-6]|8-0*[0-7]|9-0*[0-8]|1[0-9]-0*[0-0]?[0-9]|11-0*1[0-0]|12-0*1[0-1]|13-0*1[0-2]|14-0*1[0-3]|15-0*1[0-4]|16-0*1[0-5]|17-0*1[0-6]|18-0*1[0-7]|19-0*1[0-8]|2[0-9]-0*[0-1]?[0-9]|21-0*2[0-0]|22-0*2[0-1]|23-0*2[0-2]|24-0*2[0-3]|25-0*2[0-4]|26-0*2[0-5]|27-0*2[0-6]|28-0*2[0-7]|29-0*2[0-8]|3[0-9]-0*[0-2]?[0-9]|31-0*3[0-0]|32-0*3[0-1]|33-0*3[0-2]|34-0*3[0-3]|35-0*3[0-4]|36-0*3[0-5]|37-0*3[0-6]|38-0*3[0-7]|39-0*3[0-8]|4[0-9]-0*[0-3]?[0-9]|41-0*4[0-0]|42-0*4[0-1]|43-0*4[0-2]|44-0*4[0-3]|45-0*4[0-4]|46-0*4[0-5]|47-0*4[0-6]|48-0*4[0-7]|49-0*4[0-8]|5[0-9]-0*[0-4]?[0-9]|51-0*5[0-0]|52-0*5[0-1]|53-0*5[0-2]|54-0*5[0-3]|55-0*5[0-4]|56-0*5[0-5]|57-0*5[0-6]|58-0*5[0-7]|59-0*5[0-8]|(feb|2)-(jan)|feb-0*(1)|(mar|3)-(jan|feb)|mar-0*(1|2)|(apr|4)-(jan|feb|mar)|apr-0*(1|2|3)|(may|5)-(jan|feb|mar|apr)|may-0*(1|2|3|4)|(jun|6)-(jan|feb|mar|apr|may)|jun-0*(1|2|3|4|5)|(jul|7)-(jan|feb|mar|apr|may|jun)|jul-0*(1|2|3|4|5|6)|(aug|8)-(jan|feb|mar|apr|may|jun|jul)|aug-0*(1|2|3|4|5|6|7)|(sep|9)-(jan|feb|mar|apr|may|jun|jul|aug)|sep-0*(1|2|3|4|5|6|7|8)|(oct|10)-(jan|feb|mar|apr|may|jun|jul|aug|sep)|oct-0*(1|2|3|4|5|6|7|8|9)|(nov|11)-(jan|feb|mar|apr|may|jun|jul|aug|sep|oct)|nov-0*(1|2|3|4|5|6|7|8|9|10)|(dec|12)-(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov)|dec-0*(1|2|3|4|5|6|7|8|9|10|11)|(mon|1)-(sun)|mon-0*(0)|(tue|2)-(sun|mon)|tue-0*(0|1)|(wed|3)-(sun|mon|tue)|wed-0*(0|1|2)|(thu|4)-(sun|mon|tue|wed)|thu-0*(0|1|2|3)|(fri|5)-(sun|mon|tue|wed|thu)|fri-0*(0|1|2|3|4)|(sat|6)-(sun|mon|tue|wed|thu|fri)|sat-0*(0|1|2|3|4|5))([
+                        ,/]|$)|^[^ ]+ +[^ ]+ +(0*3[01](-[0-9]+)?(/[0-9]+)?(,0*3[01](-[0-9]+)?(/[0-9]+)?)*
+                        +((0*2|feb)(-(0*2|feb)|(-[0-9a-z]+)?/[0-9]+)?)(,((0*2|feb)(-(0*2|feb)|(-[0-9a-z]+)?/[0-9]+)?))*|0*31(-[0-9]+)?(/[0-9]+)?(,0*31(-[0-9]+)?(/[0-9]+)?)*
+                        +((0*2|feb)(-(0*2|feb)|(-[0-9a-z]+)?/[0-9]+)?|(0*4|apr)(-(0*4|apr)|(-[0-9a-z]+)?/[0-9]+)?|(0*6|jun)(-(0*6|jun)|(-[0-9a-z]+)?/[0-9]+)?|(0*9|sep)(-(0*9|sep)|(-[0-9a-z]+)?/[0-9]+)?|(0*11|nov)(-(0*11|nov)|(-[0-9a-z]+)?/[0-9]+)?)(,((0*2|feb)(-(0*2|feb)|(-[0-9a-z]+)?/[0-9]+)?|(0*4|apr)(-(0*4|apr)|(-[0-9a-z]+)?/[0-9]+)?|(0*6|jun)(-(0*6|jun)|(-[0-9a-z]+)?/[0-9]+)?|(0*9|sep)(-(0*9|sep)|(-[0-9a-z]+)?/[0-9]+)?|(0*11|nov)(-(0*11|nov)|(-[0-9a-z]+)?/[0-9]+)?))*)
+                        +([^ ]*,)?[*?](/0*1)?(,[^ ]*)?$')
                       message: write minute, hour, day, month and weekday, as in "0 6 * * 1" for Mondays at 06:00, or @hourly, @daily, @weekly
-                        or @monthly. A time zone goes into spec.timeZone
+                        or @monthly. Weekdays are 0 to 6, a range goes upward, and day 30 or 31 needs a listed month
+                        that has it. A time zone goes into spec.timeZone
                 timeZone:
                   description: The zone of spec.schedule and of its current_date, such as Europe/Berlin; UTC if absent.
                   type: string
                   maxLength: 64
                   pattern: ^[A-Za-z][A-Za-z0-9/_+-]*$
+                  x-kubernetes-validations:
+                    - optionalOldSelf: true
+                      rule: oldSelf.hasValue() && oldSelf.value() == self || !self.matches('^(Local|Factory|localtime|posix|right/)') &&
+                        timestamp(0).getHours(self) >= 0
+                      message: write a time zone such as Europe/Berlin
               anyOf:
                 - not:
                     anyOf:

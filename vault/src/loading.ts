@@ -19,11 +19,11 @@ import { erasedRowsOf } from './import/report.ts';
 import { assertNoRival, namesOf } from './import/rival-sources.ts';
 import {
   awaitsCover,
+  checkSchedule,
   faultOf,
   isComparisonDue,
   isUnread,
   nextReadAt,
-  nextTime,
   readAfter,
   retryAt,
   statusOf,
@@ -431,8 +431,7 @@ export class SourceLoader {
     state.isGone = false;
     try {
       const { lastImport } = await store.database.read(recordsMarkOf);
-      // This call only checks the schedule: it throws if that is invalid.
-      if (source.schedule) nextTime(source.schedule, began);
+      if (source.schedule) checkSchedule(source.schedule);
       const allSources = this.#states!.map((each) => each.source);
       assertNoRival(allSources, this.#states!.indexOf(state));
       // A file is imported only once and its non-canonical columns are skipped, so it must be read

@@ -34,3 +34,4 @@ export { logIfSlow } from './slow-operations.ts';
 export { strictDecoder } from './strict-decoder.ts';
 export { writeTerminationMessage } from './termination-message.ts';
 export { withoutFormulas } from './spreadsheet.ts';
+export { wallClockIn } from './wall-clock.ts';

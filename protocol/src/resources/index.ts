@@ -58,6 +58,8 @@ export {
   SourcesReport,
   SourceStatus,
 } from './source-reading.ts';
+export { CRON_ADVICE, ZONE_ADVICE } from './cron-syntax.ts';
+export { parseCron, type CronTimes } from './cron.ts';
 export { kindOfSource, type SourceKind } from './source-kinds.ts';
 export {
   AzureLocation,

@@ -84,14 +84,9 @@ export const IcebergCatalog = z.object({
 });
 export type IcebergCatalog = z.infer<typeof IcebergCatalog>;
 
-export const CRON = /^(@(hourly|daily|weekly|monthly)|[0-9*/,-]+( +[0-9A-Za-z*/,?-]+){4})$/;
-
 export const Schedule = z.object({
-  cron: z
-    .string()
-    .regex(CRON)
-    .max(100)
-    .describe('Minute, hour, day, month and weekday, as in a CronJob: "30 2 * * *".'),
+  // A rule checks the form, so that a stored mistake fails only its own source.
+  cron: z.string().max(100).describe('Minute, hour, day, month and weekday, as in a CronJob: "30 2 * * *".'),
   timeZone: TimeZone.optional().describe('Zone of those times, such as Europe/Berlin; UTC if absent.'),
   lateAfterHours: z
     .int()

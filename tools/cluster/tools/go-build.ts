@@ -6,7 +6,7 @@ import { findIn, pathFolders } from '../../scripts/host/programs.ts';
 import { step } from '../../scripts/host/progress.ts';
 import { run } from '../../scripts/host/run.ts';
 
-/** Programs that only benchmarks and a release's trials use, and that nobody packages. */
+/** Programs that only benchmarks, long tests and a release's trials use, and that nobody packages. */
 
 export type Build = { title: string; binary: string; module: string; program: string };
 
@@ -77,5 +77,14 @@ export const buildFluxSync = (): Promise<string> =>
     title: "Flux's apply engine (about 3 minutes)",
     binary: 'flux-sync',
     module: join(import.meta.dirname, 'flux-sync'),
+    program: '.',
+  });
+
+/** The cron library of Kubernetes' controller, as a program. */
+export const buildCronTimes = (): Promise<string> =>
+  build({
+    title: "Kubernetes' cron library (about a minute, once)",
+    binary: 'cron-times',
+    module: join(import.meta.dirname, 'cron-times'),
     program: '.',
   });

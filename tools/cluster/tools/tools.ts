@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { installPackages, prefixOf } from '../../scripts/host/conda.ts';
-import { buildKubeRouter, buildKwok } from './go-build.ts';
+import { buildCronTimes, buildKubeRouter, buildKwok } from './go-build.ts';
 import { ensureUnpacked } from './unpack.ts';
 import { runsOldest } from './version.ts';
 import { withLock } from '../../scripts/host/lock.ts';
@@ -99,6 +99,7 @@ export const ensureKwok = (): Promise<string> => ensureCached('kwok', buildKwok)
 
 /** Path of kube-router; built when the cache lacks it. */
 export const ensureKubeRouter = (): Promise<string> => ensureCached('kube-router', buildKubeRouter);
+export const ensureCronTimes = (): Promise<string> => ensureCached('cron-times', buildCronTimes);
 
 /** kubectl may differ by one minor version from the API server by Kubernetes' own rule. */
 const oldestKubectl = 33;

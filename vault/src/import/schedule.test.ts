@@ -25,6 +25,9 @@ test.each([
   [RECORDS, undefined],
   [CONSENTS, 5 + DAY_MS],
   [{ ...CONSENTS, schedule: { cron: '0 1 * * *' } }, 3_600_000],
+  [{ ...CONSENTS, schedule: { cron: '0/15 * * * *' } }, 900_000],
+  // A stored source may have been read under a schedule that is invalid today.
+  [{ ...CONSENTS, schedule: { cron: '0 1 L * *' } }, 5],
 ])('C4: after a read of %j, the next is at %s', (source, time) => {
   expect(readAfter(source as SourceState['source'], 5)).toBe(time);
 });

@@ -1,7 +1,16 @@
 /** Decides when a source is due and when it is late, and writes its status. */
-import { Cron } from 'croner';
-import { kindOfSource, type Schedule, type Source, type SourceStatus } from '@scs/protocol/resources';
+import {
+  CRON_ADVICE,
+  kindOfSource,
+  parseCron,
+  ZONE_ADVICE,
+  type CronTimes,
+  type Schedule,
+  type Source,
+  type SourceStatus,
+} from '@scs/protocol/resources';
 import { DAY_MS } from '@scs/protocol/core';
+import { wallClockIn } from '@scs/runtime';
 import { ImportError } from '@scs/ingest';
 import type { RefusedDelivery } from '../store/imports/refused-deliveries.ts';
 
@@ -52,16 +61,20 @@ const DEFAULT_COMPARE_HOURS = 24;
 /** The limit that `SourceStatus` sets for a message. */
 const MAX_MESSAGE_LENGTH = 1024;
 
-/** Returns the schedule's next time after `after`. Throws ImportError ScheduleInvalid. */
-export const nextTime = ({ cron, timeZone = 'UTC' }: Schedule, after: number): number => {
-  try {
-    return new Cron(cron.replaceAll(/ +/g, ' '), { timezone: timeZone }).nextRun(new Date(after))!.getTime();
-  } catch {
-    throw new ImportError(
-      'ScheduleInvalid',
-      `schedule "${cron}" in time zone ${timeZone} names no time; write it as "30 2 * * *" and Europe/Berlin`,
-    );
-  }
+const timesOf = ({ cron, timeZone }: Schedule): CronTimes | undefined => {
+  const wallClock = wallClockIn(timeZone);
+  return wallClock && parseCron(cron, wallClock);
+};
+/** Throws ImportError ScheduleInvalid. */
+export const checkSchedule = (schedule: Schedule): void => {
+  if (timesOf(schedule)) return;
+  const { cron, timeZone } = schedule;
+  throw new ImportError(
+    'ScheduleInvalid',
+    timesOf({ cron })
+      ? `${timeZone} is no time zone; ${ZONE_ADVICE}`
+      : `schedule "${cron}" names no time; ${CRON_ADVICE}`,
+  );
 };
 
 /** Whether a first read is owed: after a change, after the clock was set back, or without a schedule after each start. */
@@ -69,7 +82,8 @@ export const isUnread = ({ source, digest, seenAt, isClockSetBack, history: { la
   lastRead?.digest !== digest || isClockSetBack === true || (!source.schedule && lastRead.time < seenAt);
 /** A list of objections must not go unread, so consents without a schedule are read daily. */
 export const readAfter = ({ schedule, consents }: Source, lastRead: number): number | undefined => {
-  if (schedule) return nextTime(schedule, lastRead);
+  // An invalid schedule is due at once, so that its read fails and says why.
+  if (schedule) return timesOf(schedule)?.next(lastRead) ?? lastRead;
   return consents && lastRead + DAY_MS;
 };
 /** Returns when the read is due that has not yet succeeded, or undefined if there will be none. */

@@ -18,6 +18,19 @@ test.each([
 });
 
 test.each([
+  ['30 * * * *', 'Europe/Berlin', '03-31T00:00', ['03-31T00:30', '03-31T01:30', '03-31T02:30']],
+  ['30 * * * *', 'Europe/Berlin', '10-27T00:00', ['10-27T00:30', '10-27T01:30', '10-27T02:30']],
+  ['0,30 2 * * *', 'Europe/Berlin', '03-31T00:00', ['03-31T01:00', '04-01T00:00']],
+  ['0 */2 * * *', 'Europe/Berlin', '10-26T23:00', ['10-27T00:00', '10-27T03:00']],
+  ['0 0 * * *', 'America/Santiago', '09-07T00:00', ['09-07T04:00', '09-08T04:00', '09-09T03:00']],
+  ['45 1 * * *', 'Australia/Lord_Howe', '04-06T00:00', ['04-06T14:45', '04-07T15:15']],
+])('"%s" in %s runs through the change of the clocks after %s', (schedule, timeZone, after, times) => {
+  const { next } = timetableOf({ schedule, timeZone })!;
+  let timeMs = at(after);
+  expect(times.map(() => (timeMs = next(timeMs)))).toEqual(times.map(at));
+});
+
+test.each([
   ['@weekly', undefined],
   ['@monthly', 'Asia/Tokyo'],
   ['* 6 * * 1', undefined],

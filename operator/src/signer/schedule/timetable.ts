@@ -1,91 +1,28 @@
 /** The times of `spec.schedule` in `spec.timeZone`, and when a question's next run is due. */
-import { Cron } from 'croner';
 import { ScsError } from '@scs/client/core';
 import { DAY_MS, remembered } from '@scs/protocol/core';
+import { CRON_ADVICE, parseCron, ZONE_ADVICE, type CronTimes } from '@scs/protocol/resources';
+import { wallClockIn } from '@scs/runtime';
 import type { QuestionRecord } from '../records.ts';
 
 export type Timing = Pick<QuestionRecord, 'schedule' | 'timeZone'>;
 
-export interface Timetable {
+export interface Timetable extends Pick<CronTimes, 'next' | 'count'> {
   /** Differs if the times may differ. */
   readonly key: string;
   /** Names the days, and the number of times on each. A moved hour keeps it. */
   readonly pace: string;
-  /** The first time after `afterMs`, or Infinity. */
-  readonly next: (afterMs: number) => number;
-  /** The number of times between these two, without either. */
-  readonly count: (afterMs: number, beforeMs: number) => number;
 }
 
-const MINUTE_MS = 60_000;
-const HOURS_A_DAY = 24;
-const NICKNAMES: Readonly<Record<string, string>> = {
-  '@hourly': '0 * * * *',
-  '@daily': '0 0 * * *',
-  '@weekly': '0 0 * * 0',
-  '@monthly': '0 0 1 * *',
-};
-
-const nextOf = (pattern: string, timezone?: string): Timetable['next'] => {
-  const cron = new Cron(pattern, { sloppyRanges: true, ...(timezone === undefined ? { utcOffset: 0 } : { timezone }) });
-  return (afterMs) => cron.nextRun(new Date(afterMs))?.getTime() ?? Infinity;
-};
-
-/** Swedish writes dates and times as ISO 8601 does. Throws RangeError for an unknown zone. */
-const formatIn = remembered(
-  (timeZone: string) => new Intl.DateTimeFormat('sv-SE', { timeZone, dateStyle: 'short', timeStyle: 'medium' }),
-);
-
-/** The time that the zone's clocks show, as if it were UTC. */
-const wallClockMs = (timeMs: number, timeZone: string | undefined): number =>
-  timeZone === undefined ? timeMs : Date.parse(`${formatIn(timeZone).format(timeMs).replace(' ', 'T')}Z`);
-
 export const dayIn = (timeMs: number, timeZone: string | undefined): string =>
-  new Date(wallClockMs(timeMs, timeZone)).toISOString().slice(0, 'YYYY-MM-DD'.length);
-
-/** The milliseconds since midnight that a schedule's first two fields name. */
-const timesOfDay = (minuteAndHour: string): number[] => {
-  const next = nextOf(`${minuteAndHour} * * *`);
-  const times: number[] = [];
-  for (let timeMs = next(DAY_MS - MINUTE_MS); timeMs < 2 * DAY_MS; timeMs = next(timeMs)) times.push(timeMs - DAY_MS);
-  return times;
-};
-
-/** Counts by whole days, because stepping through the times of `* * * * *` would take minutes. */
-const counterOf = (times: readonly number[], days: string, timeZone: string | undefined): Timetable['count'] => {
-  const nextDay = nextOf(`0 0 ${days}`);
-  const isRunDay = remembered((dayMs: number) => nextDay(dayMs - MINUTE_MS) === dayMs);
-  return (afterMs, beforeMs) => {
-    const [fromMs, untilMs] = [wallClockMs(afterMs, timeZone), wallClockMs(beforeMs, timeZone)];
-    let runs = 0;
-    for (let dayMs = fromMs - (fromMs % DAY_MS); dayMs < untilMs; dayMs += DAY_MS) {
-      if (!isRunDay(dayMs)) continue;
-      const isWhole = dayMs > fromMs && dayMs + DAY_MS <= untilMs;
-      runs += isWhole ? times.length : times.filter((ms) => dayMs + ms > fromMs && dayMs + ms < untilMs).length;
-    }
-    // A schedule of each hour also runs in the hour that the clocks repeat.
-    const repeatsAnHour = beforeMs - afterMs - (untilMs - fromMs) > MINUTE_MS;
-    return runs + (repeatsAnHour ? Math.floor(times.length / HOURS_A_DAY) : 0);
-  };
-};
+  new Date(wallClockIn(timeZone)!(timeMs)).toISOString().slice(0, 'YYYY-MM-DD'.length);
 
 export const timetableByKey = remembered((key: string): Timetable | undefined => {
   const [schedule, timeZone] = JSON.parse(key) as [string, string?];
-  const fields = (NICKNAMES[schedule] ?? schedule).split(/ +/);
-  try {
-    const find = nextOf(fields.join(' '), timeZone);
-    let known = { afterMs: 0, nextMs: find(0) };
-    // Each poll asks for the same time, which takes a millisecond in a time zone.
-    const next = (afterMs: number): number => {
-      if (afterMs < known.afterMs || afterMs >= known.nextMs) known = { afterMs, nextMs: find(afterMs) };
-      return known.nextMs;
-    };
-    if (known.nextMs === Infinity) return undefined;
-    const [times, days] = [timesOfDay(fields.slice(0, 2).join(' ')), fields.slice(2).join(' ')];
-    return { key, pace: `${times.length} on ${days}`, next, count: counterOf(times, days, timeZone) };
-  } catch {
-    return undefined;
-  }
+  const wallClock = wallClockIn(timeZone);
+  const times = wallClock && parseCron(schedule, wallClock);
+  if (!times) return undefined;
+  return { key, pace: `${times.timesADay} on ${times.days}`, next: times.next, count: times.count };
 });
 
 /** Returns undefined without a schedule, and for one that names no time. */
@@ -106,8 +43,8 @@ export const timingProblem = (timing: Timing): ScsError | undefined => {
   return new ScsError(
     'ScheduleInvalid',
     timetableOf({ schedule })
-      ? `spec.timeZone "${timeZone}" is no time zone. Write a name such as Europe/Berlin.`
-      : `spec.schedule "${schedule}" names no time. Write minute, hour, day, month and weekday, as in "0 6 * * 1" for Mondays at 06:00.`,
+      ? `spec.timeZone "${timeZone}" is no time zone: ${ZONE_ADVICE}.`
+      : `spec.schedule "${schedule}" names no time: ${CRON_ADVICE}.`,
   );
 };
 

@@ -34,3 +34,10 @@ export const immutable = (what: string, instead: string): Validation => ({
   rule: 'self == oldSelf',
   message: `${what} is immutable: ${instead}`,
 });
+
+/** A rule that spares a stored value. Kubernetes before 1.33 would otherwise refuse each status of its object. */
+export const unlessStored = (rule: string, message: string): Validation => ({
+  optionalOldSelf: true,
+  rule: `oldSelf.hasValue() && oldSelf.value() == self || ${rule}`,
+  message,
+});

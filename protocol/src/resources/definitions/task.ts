@@ -1,8 +1,8 @@
 import type { Definition, Validation } from '../definition.ts';
 import { BUDGET_PERCENT, WrittenTaskSpec } from '../task-manifest.ts';
 import { RUN_OF_LABEL, TaskStatus } from '../task.ts';
-import { CRON } from '../source-reading.ts';
-import { age, nameAtMost, readiness, readyMessage } from './parts.ts';
+import { CRON_ADVICE, isCronInCel, isZoneInCel, ZONE_ADVICE } from '../cron-syntax.ts';
+import { age, nameAtMost, readiness, readyMessage, unlessStored } from './parts.ts';
 
 /**
  * Matches a plausible month and day. Format `date` is avoided, because the API server would then
@@ -208,13 +208,8 @@ export const Task: Definition = {
         message: 'an audience is for usage marketing',
       },
     ],
-    'spec.schedule': [
-      {
-        rule: `self.matches('${CRON.source}')`,
-        message:
-          'write minute, hour, day, month and weekday, as in "0 6 * * 1" for Mondays at 06:00, or @hourly, @daily, @weekly or @monthly. A time zone goes into spec.timeZone',
-      },
-    ],
+    'spec.schedule': [unlessStored(isCronInCel('self'), `${CRON_ADVICE}. A time zone goes into spec.timeZone`)],
+    'spec.timeZone': [unlessStored(isZoneInCel('self'), ZONE_ADVICE)],
     'spec.privacy': [
       { rule: '!has(self.budget) || !has(dyn(self).epsilon)', message: 'budget replaces epsilon: remove one of them' },
     ],

@@ -1,7 +1,8 @@
 /** The Vault's custom resource: its columns, and the CEL rules that the API server checks. */
+import { CRON_ADVICE, isCronInCel, isZoneInCel, ZONE_ADVICE } from '../cron-syntax.ts';
 import type { Definition, Validation } from '../definition.ts';
 import { VaultSpec, VaultStatus } from '../vault.ts';
-import { age, immutable, readiness, readyMessage } from './parts.ts';
+import { age, immutable, readiness, readyMessage, unlessStored } from './parts.ts';
 
 const positiveSize: Validation = {
   rule: "isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))",
@@ -41,6 +42,13 @@ const objectName = (what: string): Validation => ({
   rule: IS_OBJECT_NAME,
   message: `this is no name of a ${what}: lowercase letters, digits, - and .`,
 });
+
+/** A source has no `oldSelf` of its own, because its list has no keys. So this rule is for the list. */
+const inSchedules = (field: string, isValid: (text: string) => string, advice: string): Validation =>
+  unlessStored(
+    `self.all(s, !has(s.schedule) || !has(s.schedule.${field}) || ${isValid(`s.schedule.${field}`)})`,
+    `in each schedule.${field}, ${advice}`,
+  );
 
 const USES_CLOUD = [
   'has(self.encryption)',
@@ -134,18 +142,14 @@ export const Vault: Definition = {
       },
     ],
     'spec.matching': [
-      {
-        // Kubernetes before 1.33 would otherwise refuse each status of a Vault that was stored without the choice.
-        optionalOldSelf: true,
-        rule:
-          'has(self.neutralHost) || oldSelf.hasValue() && oldSelf.value() == self || ' +
-          "!self.hosts.exists(h, self.partners.exists(p, p.startsWith(h + '/')))",
-        message:
-          "a partner is among the hosts, and one that breaks its own machine's enclave can read your people's rows. Set neutralHost: true and list a third enterprise, or neutralHost: false if you trust the partner with that",
-      },
+      unlessStored(
+        "has(self.neutralHost) || !self.hosts.exists(h, self.partners.exists(p, p.startsWith(h + '/')))",
+        "a partner is among the hosts, and one that breaks its own machine's enclave can read your people's rows. Set neutralHost: true and list a third enterprise, or neutralHost: false if you trust the partner with that",
+      ),
     ],
     'spec.approvals[]': [{ rule: 'has(self.sql) != has(self.study)', message: 'set one of sql and study' }],
     'spec.segments': [{ rule: 'has(self.s3) != has(self.azure)', message: 'set one of s3 and azure' }],
+    'spec.sources': [inSchedules('cron', isCronInCel, CRON_ADVICE), inSchedules('timeZone', isZoneInCel, ZONE_ADVICE)],
     'spec.sources[]': [
       {
         rule: "!has(self.azure) || (!has(self.s3) && has(self.format) && !(self.format in ['delta', 'iceberg']))",
