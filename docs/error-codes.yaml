@@ -849,7 +849,8 @@ topics:
         cause: |-
           The file can't be read, is empty, or is a folder or pipe.
         fix: |-
-          Check the path and permissions, and give a plain file.
+          Check the path and permissions, and give a plain file. A Vault reads its import volume as the user that the
+          message names.
       FileUnwritable:
         cause: The file can't be written.
         fix: Check permissions and free space, or choose another path.
@@ -1483,6 +1484,11 @@ topics:
           Condition `EnclavesAccepted` is True: a pod of the Vault has attested, and
           [the policy in force accepts it](operate/hardware.md#the-vaults-condition).
         fix: Nothing.
+      FirmwareUpdateDue:
+        cause: |-
+          Condition `EnclavesAccepted` is True, but [Intel's newest evaluation](operate/hardware.md#intels-evaluations) would
+          make the masters refuse the node that the message names. The alert of this name fires.
+        fix: Update the node's firmware and TDX module, or propose to tolerate its status.
       Checking:
         cause: Condition `EnclavesAccepted` is Unknown, because no pod of the Vault has attested yet.
         fix: Wait five minutes. If it stays, see the conditions `Ready` and `EnclavesStart`.
@@ -1496,7 +1502,9 @@ topics:
         fix: Give the node [all that it needs](operate/hardware.md#where-enclaves-run). Kata's own log is in the node's journal.
       GuestPullFailed:
         cause: A confidential guest can't pull an image, or has timed out while it tried.
-        fix: Set the chart's `networkPolicy.registry`, and [let guests pull](operate/hardware.md#initdata) without a password.
+        fix: |-
+          Set the chart's `networkPolicy.registry`, and [let guests pull](operate/hardware.md#initdata) without a password.
+          For a slow pull, raise Kata's `create_container_timeout` and the kubelet's `runtimeRequestTimeout`.
       StartTimedOut:
         cause: A confidential guest runs, and its containers are not ready after five minutes. It may still be pulling.
         fix: Check the chart's `networkPolicy.registry`, and read `kubectl describe pod`.

@@ -97,13 +97,14 @@ export {
   ANY_TIME,
   assembleAttestation,
   certificatesIn,
+  comingRefusal,
   filesIn,
   MAX_FILE_BYTES,
   revocationListIn,
   unreadableEvidence,
   type RawHardwareEvidence,
 } from './hardware/assemble.ts';
-export { documentIn, expiriesIn, type Expiry } from './hardware/collateral-expiry.ts';
+export { documentIn, expiriesIn, isBelowMinimum, type Expiry } from './hardware/collateral-expiry.ts';
 export { CollateralFetcher, type FetchedCollateral } from './hardware/collateral-fetcher.ts';
 export {
   machinesLacking,

@@ -56,6 +56,13 @@ spec:
           annotations:
             summary: A file of ConfigMap scs-collateral expires within a week. After that, the masters refuse the enclaves that need it.
             runbook_url: "{{ $runbook }}#collateralexpiring"
+        - alert: FirmwareUpdateDue
+          expr: scs_vault_condition{ {{- $here }},condition="EnclavesAccepted",reason="FirmwareUpdateDue"} == 1
+          for: 5m
+          labels: { severity: warning }
+          annotations:
+            summary: Intel's newest evaluation would make the masters refuse a node. The Vault's condition EnclavesAccepted names it.
+            runbook_url: "{{ $runbook }}#firmwareupdatedue"
         {{- $failed := printf "scs_vault_tasks_total{%s,what=~\"backup failed|keys failed\"}" $here }}
         # The counter begins with the first failure, which increase() does not see.
         - alert: VaultUpkeepFails

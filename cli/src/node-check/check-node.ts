@@ -63,10 +63,15 @@ const readSetting = async (invocation: NodeInvocation): Promise<Setting> => {
 };
 
 /** Certificates that the folder has are not asked for again, because AMD limits such requests. */
-const fetchCollateral = async (invocation: NodeInvocation, attestation: Attestation, folder: string): Promise<void> => {
+const fetchCollateral = async (
+  invocation: NodeInvocation,
+  attestation: Attestation,
+  folder: string,
+  group: GroupRules | undefined,
+): Promise<void> => {
   await mkdir(folder, { recursive: true }).catch((cause: unknown) => Promise.reject(fileWriteError(cause, folder)));
   if (invocation.flag('no-fetch')) return;
-  const sources = sourcesFor(attestation).filter(
+  const sources = sourcesFor(attestation, group?.policy.enclave.tdx?.minimumEvaluation).filter(
     ({ kind, file }) => kind === 'document' || !existsSync(join(folder, file)),
   );
   const fetcher = new CollateralFetcher({ mirror: invocation.text('collateral-mirror'), onProgress: invocation.err });
@@ -113,11 +118,12 @@ const judgeRun = async (
     return printed(invocation, { findings: unattested(run.report?.fault?.message ?? 'its answer is no report') });
 
   const folder = invocation.text('collateral') ?? 'collateral';
-  await fetchCollateral(invocation, sent, folder);
+  await fetchCollateral(invocation, sent, folder, group);
+  const time = timeOf(invocation);
   const files = await readCollateral(folder);
   const withFolder: Machine = {
-    attestation: assembleAttestation(evidenceOf(sent), files) ?? sent,
-    time: timeOf(invocation),
+    attestation: assembleAttestation(evidenceOf(sent), files, time) ?? sent,
+    time,
     folder,
     files,
     group,

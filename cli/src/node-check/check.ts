@@ -62,7 +62,7 @@ export const checkFile = async (
   const files = await readCollateral(folder);
   // The file may be from a machine that is not yet in the remembered group, or from another group.
   const genesis = invocation.text('genesis') === undefined ? undefined : await hardwareGenesis(invocation);
-  const attestation = assembleAttestation(evidence, files);
+  const attestation = assembleAttestation(evidence, files, time);
   if (!attestation) throw new ScsError('AttestationInvalid', `${path} is ${unreadableEvidence(evidence.raw)}.`);
   const group = genesis && (await readGroupRules(invocation, genesis));
   const hostData = initdata === undefined ? undefined : await hostDataOf(initdata);

@@ -2,7 +2,11 @@
 import type { Attestation } from '@scs/protocol/attestation';
 import { sourcesFor, urlOf } from '@scs/proto';
 
-export const downloadsFor = (attestation: Attestation): readonly string[] =>
-  sourcesFor(attestation).map(
-    (source) => `curl -fsS -o ${source.file} '${urlOf(source)}'${source.signer ? ` -D ${source.file}.headers` : ''}`,
-  );
+/** `minimum` is the policy's `tdx.minimumEvaluation`. */
+export const downloadsFor = (attestation: Attestation, minimum?: number): readonly string[] =>
+  sourcesFor(attestation, minimum).map((source) => {
+    const { file, path, fallback, signer } = source;
+    const curl = (from: string): string =>
+      `curl -fsS -o ${file} '${urlOf({ ...source, path: from })}'${signer ? ` -D ${file}.headers` : ''}`;
+    return fallback === undefined ? curl(path) : `${curl(path)} || ${curl(fallback)}`;
+  });

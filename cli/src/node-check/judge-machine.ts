@@ -16,7 +16,7 @@ import {
   type RevocationList,
 } from '@scs/protocol/attestation';
 import type { Actor } from '@scs/protocol/governance';
-import { ANY_TIME, certificatesIn, isOfCollateral, remedyFor } from '@scs/proto';
+import { ANY_TIME, certificatesIn, comingRefusal, isOfCollateral, remedyFor } from '@scs/proto';
 import { trustsMilan } from '../genesis/certificates.ts';
 import { DEFAULT_AMD_PROCESSORS } from '../hardware/amd-processors.ts';
 import { amdListIn, serialsIn } from '../hardware/amd-revocations.ts';
@@ -54,6 +54,8 @@ export interface Judgement {
   readonly revocationLists: readonly RevocationList[];
   /** Whether missing or expired collateral made a check fail. */
   readonly needsCollateral: boolean;
+  /** Says that Intel's newest evaluation would get the machine refused. */
+  readonly warning: string | undefined;
 }
 
 const selfSignedIn = (files: readonly Uint8Array[]): string[] =>
@@ -156,5 +158,6 @@ export const judgeMachine = (machine: Machine): Judgement | string => {
     findings.push({ check: 'not revoked', problem });
   }
   const needsCollateral = roots.length === 0 || [...problems.values()].some((one) => one && isOfCollateral(one));
-  return { guest, findings, revocationLists, needsCollateral };
+  const warning = comingRefusal(attestation, files, policy.enclave, time);
+  return { guest, findings, revocationLists, needsCollateral, warning };
 };

@@ -88,6 +88,14 @@ test("a download keeps the headers only if they have the signer's certificates",
   );
 });
 
+test("the downloads ask for the policy's evaluation, or else Intel's default, and for the newest", () => {
+  const qe = 'https://api.trustedservices.intel.com/tdx/certification/v4/qe/identity';
+  expect(downloadsFor(TDX, 19).filter((line) => line.includes(qe))).toEqual([
+    `curl -fsS -o qe.json '${qe}?tcbEvaluationDataNumber=19' || curl -fsS -o qe.json '${qe}'`,
+    `curl -fsS -o qe-early.json '${qe}?update=early'`,
+  ]);
+});
+
 test.each([
   [['started'], 'No slice would start'],
   [['attested'], 'got no report'],

@@ -54,15 +54,21 @@ const printRevocations = ({ out }: Printer, { group }: Machine, { revocationList
     out(`\nAMD has revoked keys that this policy accepts. Propose:\n  enclave.amdRevoked=${revoked.join(',')}`);
 };
 
-const printDownloads = ({ out }: Printer, { attestation, time, folder }: Machine, judgement: Judgement): void => {
+const printDownloads = (
+  { out }: Printer,
+  { attestation, time, folder, group }: Machine,
+  judgement: Judgement,
+): void => {
   const lacksList =
     attestation.kind === 'sev-snp' && !judgement.revocationLists.some(({ valid }) => valid.until > time);
   if (lacksList) out(`\n${folder} holds no current revocation list of AMD.`);
-  if (judgement.needsCollateral || lacksList)
-    out(`\nTo fetch this machine's collateral, run in ${folder}:\n  ${downloadsFor(attestation).join('\n  ')}`);
+  if (!judgement.needsCollateral && !lacksList) return;
+  const downloads = downloadsFor(attestation, group?.policy.enclave.tdx?.minimumEvaluation);
+  out(`\nTo fetch this machine's collateral, run in ${folder}:\n  ${downloads.join('\n  ')}`);
 };
 
 export const printAdvice = (printer: Printer, machine: Machine, judgement: Judgement): void => {
+  if (judgement.warning !== undefined) printer.out(`\n${judgement.warning}`);
   printRevocations(printer, machine, judgement);
   printDownloads(printer, machine, judgement);
 };

@@ -1,10 +1,17 @@
 import { Registry } from 'prom-client';
 import { expect, onTestFinished, test } from 'vitest';
-import { guestOf, type Attestation } from '@scs/protocol/attestation';
+import { guestOf, type Attestation, type FirmwarePolicy } from '@scs/protocol/attestation';
 import { fromHex } from '@scs/protocol/core';
 import { A_SLICE } from '@scs/protocol/testing/enclaves/hardware.ts';
 import { attestSnp, testChip } from '@scs/protocol/testing/enclaves/snp-certificates.ts';
-import { attestTdx, intel, TDX_ROOT, tdxFiles } from '@scs/protocol/testing/enclaves/tdx.ts';
+import {
+  attestTdx,
+  evaluated,
+  intel,
+  TDX_ROOT,
+  tdxFiles,
+  type TdxChanges,
+} from '@scs/protocol/testing/enclaves/tdx.ts';
 import { certificate, FOR_YEARS, revocations } from '@scs/protocol/testing/enclaves/x509.ts';
 import { assembleAttestation, CollateralFetcher, machinesLacking, machinesNamedIn } from '@scs/proto';
 import { startVendorServices, type VendorReply } from '@scs/proto/testing/vendor-services.ts';
@@ -20,9 +27,9 @@ const chip = testChip('0123456789abcdef', 0x5100_0000_0403_0201n, { bits: 1536 }
 const ofTurin = attestSnp(chip, A_SLICE, '00'.repeat(48), { version: 5, cpuid: '1a0201' });
 
 /** A quote with the collateral that Intel issues on that day. */
-const issuedOn = (day: number): Attestation => {
+const issuedOn = (day: number, changes: TdxChanges = {}): Attestation => {
   const month = { from: START + day * DAY, until: START + (day + 30) * DAY };
-  return attestTdx('00'.repeat(64), { valid: { tcb: month, qe: month, pckList: month } });
+  return attestTdx('00'.repeat(64), { ...changes, valid: { tcb: month, qe: month, pckList: month } });
 };
 const first = issuedOn(0);
 
@@ -43,7 +50,10 @@ const anAgent = async ({
   const log = { info: () => undefined, error: () => undefined, warn: (fields: object) => warnings.push(fields) };
   const fetcher = renews ? new CollateralFetcher({ mirror: services.url, clock: skippingClock() }) : undefined;
   const registry = new Registry();
-  const keeper = new CollateralKeeper({ cluster, namespace: 'alder', roots, fetcher, registry, clock, log });
+  const policy: { tdx: NonNullable<FirmwarePolicy['tdx']> } = { tdx: {} };
+  const minimumEvaluation = () => Promise.resolve(policy.tdx.minimumEvaluation);
+  const context = { cluster, namespace: 'alder', roots, fetcher, registry, clock, log, minimumEvaluation };
+  const keeper = new CollateralKeeper(context);
   const stop = new AbortController();
   const running = keeper.run(stop.signal);
   onTestFinished(async () => {
@@ -66,23 +76,24 @@ const anAgent = async ({
   };
   /** An enclave attests with the ConfigMap's files, and the agent hears what it lacks. Returns the masters' objection. */
   const attest = async ({ report }: Attestation): Promise<string | undefined> => {
-    const attestation = assembleAttestation({ raw: fromHex(report), certificates: [] }, [...(await files()).values()])!;
+    const held = [...(await files()).values()];
+    const attestation = assembleAttestation({ raw: fromHex(report), certificates: [] }, held, clock.now())!;
     const guest = guestOf(attestation, { from: clock.now(), until: clock.now() });
     keeper.learn(machinesNamedIn(`It lacks files for ${machinesLacking(attestation).join(' or ')}.`));
     await clock.untilSleeping();
     if (typeof guest === 'string') return guest;
-    return guest.upToDate({ minimumTcb: 0n }) ?? guest.genuine({ kind: 'hardware', roots });
+    return guest.upToDate({ minimumTcb: 0n, ...policy }) ?? guest.genuine({ kind: 'hardware', roots });
   };
   const daysLeft = async (): Promise<number> => {
     const { values } = await registry.getSingleMetric('scs_collateral_expiry_timestamp_seconds')!.get();
     return (Math.min(...values.map(({ value }) => value * 1000)) - clock.now()) / DAY;
   };
-  return { services, pass, files, attest, daysLeft, warnings, cluster, registry };
+  return { services, pass, files, attest, daysLeft, warnings, cluster, registry, policy };
 };
 
 test.each([
   ['SEV-SNP', ofTurin, 2],
-  ['TDX', first, 5],
+  ['TDX', first, 7],
 ])('A5: a machine with %s gets its collateral after its first report, once', async (_, machine, requests) => {
   const { attest, services, pass } = await anAgent();
   expect(await attest(machine)).toContain('collateral');
@@ -91,7 +102,7 @@ test.each([
   expect(services.requests).toHaveLength(requests);
 });
 
-test("Intel's files stay valid for forty days, beside the administrator's own, with four requests a day", async () => {
+test("Intel's files stay valid for forty days, beside the administrator's own, with six requests a day", async () => {
   const { attest, services, pass, daysLeft, files } = await anAgent({ supplied: tdxFiles(first) });
   for (let day = 1; day <= 40; day++) {
     services.quotes = [issuedOn(day)];
@@ -99,8 +110,43 @@ test("Intel's files stay valid for forty days, beside the administrator's own, w
   }
   expect(await attest(first)).toBeUndefined();
   expect(await daysLeft()).toBeGreaterThan(29);
-  expect(services.requests.length).toBeLessThanOrEqual(4 * 40);
+  expect(services.requests.length).toBeLessThanOrEqual(6 * 40);
   expect((await files()).get('mine-1')).toEqual(Buffer.from(tdxFiles(first)[1]!));
+});
+
+test('A5: a raised minimum works at once for a patched machine, and on every later day', async () => {
+  const { attest, services, pass, policy } = await anAgent();
+  const intelOn = (day: number) => [issuedOn(day, evaluated(18)), issuedOn(day, evaluated(19))];
+  services.quotes = intelOn(0);
+  await attest(first);
+  policy.tdx = { minimumEvaluation: 19 };
+  for (let day = 1; day <= 4; day++) {
+    expect(await attest(first)).toBeUndefined();
+    services.quotes = intelOn(10 * day);
+    await pass(10 * DAY);
+  }
+});
+
+test("A5: within ten minutes of a vote, a machine is judged by the policy's evaluation, also a lowered one", async () => {
+  const { attest, services, pass, policy } = await anAgent({ supplied: tdxFiles(issuedOn(0, evaluated(18))) });
+  const statuses = ['UpToDate', 'SWHardeningNeeded', 'OutOfDate'];
+  services.quotes = statuses.map((status, i) => issuedOn(0, evaluated(18 + i, status)));
+  const outcomes = [];
+  for (const minimumEvaluation of [17, 19, 20, 21, 19]) {
+    policy.tdx = { minimumEvaluation, tolerate: ['SWHardeningNeeded'] };
+    await pass(600_000);
+    outcomes.push(await attest(first));
+  }
+  const [outdated, unpublished] = ['OutOfDate', "below the policy's 21"].map((words) => expect.stringContaining(words));
+  expect(outcomes).toEqual([undefined, undefined, outdated, unpublished, undefined]);
+});
+
+test('fresh files of an evaluation that the policy refuses hide no expiry', async () => {
+  const supplied = [issuedOn(0, evaluated(18)), issuedOn(-25, evaluated(19))].flatMap(tdxFiles);
+  const { pass, daysLeft, policy } = await anAgent({ renews: false, supplied });
+  policy.tdx = { minimumEvaluation: 19 };
+  await pass(DAY);
+  expect(await daysLeft()).toBe(4);
 });
 
 test('through an outage the files stay and their expiry nears, and then they are renewed', async () => {
@@ -179,11 +225,19 @@ test('the ConfigMap has text and binary files where kubectl puts them, and is wr
   const { data, binaryData, apiVersion } = cluster.find<ConfigMap>('ConfigMap', 'scs-collateral')!;
   expect([apiVersion, Object.keys(data!).toSorted(), Object.keys(binaryData!).toSorted()]).toEqual([
     'v1',
-    ['intel-signer.pem', 'intel.pem', 'platform-signer.pem', 'qe.json', 'tcb-90c06f000000.json'],
+    [
+      'intel-signer.pem',
+      'intel.pem',
+      'platform-signer.pem',
+      'qe-early.json',
+      'qe.json',
+      'tcb-90c06f000000-early.json',
+      'tcb-90c06f000000.json',
+    ],
     ['platform.crl', 'root.crl'],
   ]);
   await pass(2 * DAY);
-  expect([services.requests.length, cluster.written('replace'), warnings]).toEqual([9, [], []]);
+  expect([services.requests.length, cluster.written('replace'), warnings]).toEqual([13, [], []]);
 });
 
 test('renewals begin 29 days before the expiry, and are six hours apart', async () => {
@@ -193,7 +247,7 @@ test('renewals begin 29 days before the expiry, and are six hours apart', async 
     await pass(ms);
     requests.push(services.requests.length);
   }
-  expect(requests).toEqual([0, 4, 4, 8]);
+  expect(requests).toEqual([0, 6, 6, 12]);
 });
 
 test("a missing signer's file is fetched again, but not for a machine that has had all its files", async () => {
@@ -205,11 +259,11 @@ test("a missing signer's file is fetched again, but not for a machine that has h
   await attest(first);
   remove('intel-signer.pem');
   await pass(600_000);
-  expect([(await files()).has('intel-signer.pem'), services.requests.length]).toEqual([true, 6]);
+  expect([(await files()).has('intel-signer.pem'), services.requests.length]).toEqual([true, 9]);
   await pass(600_000);
   remove('intel-signer.pem');
   await pass(600_000);
-  expect(services.requests).toHaveLength(6);
+  expect(services.requests).toHaveLength(9);
 });
 
 test('a damaged file is replaced by a genuine one', async () => {

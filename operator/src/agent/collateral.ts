@@ -5,7 +5,9 @@
 import { isUtf8 } from 'node:buffer';
 import type { Registry } from 'prom-client';
 import {
+  documentIn,
   expiriesIn,
+  isBelowMinimum,
   renewalsOf,
   signedByIntel,
   sourcesOfMachine,
@@ -49,6 +51,15 @@ const contentOf = (files: Files): Pick<ConfigMap, 'data' | 'binaryData'> => {
 /** No attestation has AMD's revocation list, whose keys the policy names instead. */
 const isForEnclaves = ({ service, kind }: CollateralSource): boolean => service !== 'amd' || kind !== 'document';
 
+/** Leaves out each file below the policy's evaluation that another file replaces. A guest might choose it otherwise. */
+const withoutRefused = (files: Files, minimum: number | undefined, isSigned: (file: Uint8Array) => boolean): Files => {
+  const usable = [...files.values()].filter((file) => !isBelowMinimum(file, minimum) && isSigned(file));
+  const documents = new Set(usable.map((file) => documentIn(file)?.document));
+  return new Map(
+    [...files].filter(([, file]) => !(isBelowMinimum(file, minimum) && documents.has(documentIn(file)?.document))),
+  );
+};
+
 interface CollateralContext {
   readonly cluster: Pick<Cluster, 'get' | 'create' | 'replace'>;
   readonly namespace: string;
@@ -56,6 +67,8 @@ interface CollateralContext {
   readonly roots: readonly string[];
   /** Undefined where the administrator supplies the files. */
   readonly fetcher: Pick<CollateralFetcher, 'fetch'> | undefined;
+  /** Gives `tdx.minimumEvaluation` of the policy in force. */
+  readonly minimumEvaluation: () => Promise<number | undefined>;
   readonly registry: Registry;
   readonly clock: Clock;
   readonly log: Logger;
@@ -65,6 +78,8 @@ export class CollateralKeeper {
   readonly #context: CollateralContext;
   /** The machines whose files are not all in the ConfigMap yet. */
   readonly #lacking = new Set<string>();
+  #files: readonly Uint8Array[] = [];
+  #minimum: number | undefined;
   #expiries: readonly Expiry[] = [];
   #renewedAt = -Infinity;
   #woken = new AbortController();
@@ -76,6 +91,11 @@ export class CollateralKeeper {
       gauge.reset();
       for (const { document, until } of this.#expiries) gauge.set({ document }, until / 1000);
     });
+  }
+
+  /** The ConfigMap's files at the last look. */
+  get files(): readonly Uint8Array[] {
+    return this.#files;
   }
 
   /** Takes the names of machines that have attested without their collateral. */
@@ -96,19 +116,27 @@ export class CollateralKeeper {
   }
 
   async #look(signal: AbortSignal): Promise<void> {
-    const { fetcher, log } = this.#context;
+    const { fetcher, log, minimumEvaluation } = this.#context;
     const held = filesOf(await this.#read());
-    this.#expiries = expiriesIn([...held.values()]);
+    const minimum = await minimumEvaluation();
+    const isVoted = minimum !== this.#minimum;
+    this.#minimum = minimum;
+    this.#note(held);
     if (!fetcher) return;
-    const due = [...this.#takeMissing(held), ...this.#takeRenewals(held)];
+    const due = [...this.#takeMissing(held), ...this.#takeRenewals(isVoted)];
     const { files, problems } = await fetcher.fetch([...new Map(due.map((one) => [one.file, one])).values()], signal);
     if (problems.length > 0 && !signal.aborted) log.warn({ problems }, 'collateral could not be fetched');
     if (files.size > 0) await this.#store(files, due);
   }
 
+  #note(files: Files): void {
+    this.#files = [...files.values()];
+    this.#expiries = expiriesIn(this.#files.filter((file) => !isBelowMinimum(file, this.#minimum)));
+  }
+
   #takeMissing(held: Files): readonly CollateralSource[] {
     return [...this.#lacking].flatMap((machine) => {
-      const missing = sourcesOfMachine(machine).filter(
+      const missing = sourcesOfMachine(machine, this.#minimum).filter(
         (source) => isForEnclaves(source) && !(held.has(source.file) && held.has((source.signer ?? source).file)),
       );
       if (missing.length === 0) this.#lacking.delete(machine);
@@ -116,43 +144,52 @@ export class CollateralKeeper {
     });
   }
 
-  #takeRenewals(held: Files): readonly CollateralSource[] {
+  /** A file below the policy's evaluation is as urgent as a missing one. */
+  #takeRenewals(isVoted: boolean): readonly CollateralSource[] {
     const now = this.#context.clock.now();
-    const isDue = this.#expiries.some(({ until }) => until - now < RENEW_WITHIN_MS);
-    if (!isDue || now - this.#renewedAt < RENEWALS_APART_MS) return [];
+    const isUrgent = isVoted || this.#files.some((file) => isBelowMinimum(file, this.#minimum));
+    const isAging = this.#expiries.some(({ until }) => until - now < RENEW_WITHIN_MS);
+    if (!isUrgent && (!isAging || now - this.#renewedAt < RENEWALS_APART_MS)) return [];
     this.#renewedAt = now;
-    return renewalsOf([...held.values()]);
+    return renewalsOf(this.#files, this.#minimum);
   }
 
   /** Reads the ConfigMap again, because an administrator may have changed it during the downloads. */
   async #store(fetched: Files, sources: readonly CollateralSource[]): Promise<void> {
-    const { cluster, namespace, log } = this.#context;
+    const { cluster, namespace, roots, log } = this.#context;
     const map = await this.#read();
     const held = filesOf(map);
-    const changed = this.#improvements(fetched, held, sources);
-    if (changed.size === 0) return;
-    const files = new Map([...held, ...changed]);
+    const isSigned = signedByIntel(roots, [...held.values(), ...fetched.values()]);
+    const improved = new Map([...held, ...this.#improvements(fetched, held, sources, isSigned)]);
+    const files = withoutRefused(improved, this.#minimum, isSigned);
+    const changed = [...improved.keys()].filter((name) => files.get(name) !== held.get(name));
+    if (changed.length === 0) return;
     const empty = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: NAME, namespace } };
     const next = { ...(map ?? empty), ...contentOf(files) };
     await (map ? cluster.replace(next) : cluster.create(next));
-    this.#expiries = expiriesIn([...files.values()]);
-    log.info({ files: [...changed.keys()] }, 'collateral is renewed');
+    this.#note(files);
+    log.info({ files: changed }, 'collateral is renewed');
   }
 
   /**
    * A mirror that lags or lies must not take a good file away. A forged date would also silence the
    * alert, and outlast each genuine issue. AMD's files are fetched only while they are missing.
    */
-  #improvements(fetched: Files, held: Files, sources: readonly CollateralSource[]): Files {
-    const { roots, log } = this.#context;
-    const isSigned = signedByIntel(roots, [...held.values(), ...fetched.values()]);
+  #improvements(
+    fetched: Files,
+    held: Files,
+    sources: readonly CollateralSource[],
+    isSigned: (file: Uint8Array) => boolean,
+  ): Files {
+    const { log } = this.#context;
     const ofAmd = new Set(sources.filter(({ service }) => service === 'amd').map(({ file }) => file));
     const improvements = new Map<string, Uint8Array>();
     for (const [file, content] of fetched) {
       const before = held.get(file);
       if (before && Buffer.compare(content, before) === 0) continue;
       if (!ofAmd.has(file) && !isSigned(content)) log.warn({ file }, "collateral is not signed under Intel's root");
-      else if (!before || !isSigned(before) || supersedes(content, before)) improvements.set(file, content);
+      else if (!before || !isSigned(before) || supersedes(content, before, this.#minimum))
+        improvements.set(file, content);
     }
     return improvements;
   }

@@ -92,7 +92,7 @@ const startInformers = (
   return { vaults, slices, pods, sliceIndex };
 };
 
-const keeperOf = ({ cluster, config, identity }: Agent, registry: Health['registry']): CollateralKeeper => {
+const keeperOf = ({ cluster, config, identity, policies }: Agent, registry: Health['registry']): CollateralKeeper => {
   const fetcher = config.renewal && new CollateralFetcher(config.renewal);
   const { enclave } = identity.genesis;
   const roots = enclave.kind === 'hardware' ? enclave.roots : [];
@@ -101,6 +101,11 @@ const keeperOf = ({ cluster, config, identity }: Agent, registry: Health['regist
     namespace: config.namespace,
     roots,
     fetcher,
+    minimumEvaluation: async () => {
+      // The files must be renewed while the masters are away, too.
+      await policies.learnInForce().catch(() => undefined);
+      return policies.newest.policy.enclave.tdx?.minimumEvaluation;
+    },
     registry,
     clock: realClock,
     log,

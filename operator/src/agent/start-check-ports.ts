@@ -28,7 +28,11 @@ const eventsOf = async ({ cluster, config }: Agent, { metadata }: Pod): Promise<
   return items.map(({ reason, note }) => ({ reason, message: note }));
 };
 
-const rulesInForce = async (agent: Agent, signal: AbortSignal): Promise<MastersRules | undefined> => {
+const rulesInForce = async (
+  agent: Agent,
+  collateral: CollateralKeeper,
+  signal: AbortSignal,
+): Promise<MastersRules | undefined> => {
   const { masters, policies, identity } = agent;
   const options = { signal, timeoutMs: READ_MS };
   try {
@@ -37,7 +41,7 @@ const rulesInForce = async (agent: Agent, signal: AbortSignal): Promise<MastersR
     if (!meta || !member) return undefined;
     await policies.learn(meta.policyVersion);
     const policy = policies.of(meta.policyVersion);
-    return policy && { genesis: identity.genesis, policy, member };
+    return policy && { genesis: identity.genesis, policy, member, collateral: collateral.files };
   } catch (thrown) {
     if (thrown instanceof MastersUnavailable) return undefined;
     throw thrown;
@@ -52,7 +56,7 @@ export const createStartChecks = (
   new StartChecks({
     attest: (pod, nonce) => attest(agent, pod, nonce),
     eventsOf: (pod) => eventsOf(agent, pod),
-    rules: (signal) => rulesInForce(agent, signal),
+    rules: (signal) => rulesInForce(agent, collateral, signal),
     now: Date.now,
     onAttestation: (attestation) => collateral.learn(machinesLacking(attestation)),
     onNews,

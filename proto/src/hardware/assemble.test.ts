@@ -9,12 +9,12 @@ import { fromHex, utf8 } from '@scs/protocol/core';
 import { MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
 import { A_SLICE, AN_HOUR } from '@scs/protocol/testing/enclaves/hardware.ts';
 import { attestSnp, testChip } from '@scs/protocol/testing/enclaves/snp-certificates.ts';
-import { attestTdx, tdxFiles } from '@scs/protocol/testing/enclaves/tdx.ts';
+import { attestTdx, evaluated, tdxFiles } from '@scs/protocol/testing/enclaves/tdx.ts';
 import { assembleAttestation, filesIn } from './assemble.ts';
 import { parseGuestEvidence } from './guest-evidence.ts';
 
 const from = ({ report }: Attestation, files: readonly Uint8Array[]) =>
-  assembleAttestation({ raw: fromHex(report), certificates: [] }, files);
+  assembleAttestation({ raw: fromHex(report), certificates: [] }, files, AN_HOUR.from);
 const quoted = attestTdx('00');
 
 test("A5: each chip finds its own certificates among the cluster's, as AMD ships them", () => {
@@ -33,6 +33,24 @@ test('A5: a quote takes the latest collateral of its own model', () => {
   });
   const otherModel = tdxFiles(attestTdx('00', { tcbInfo: { fmspc: '50806f000000' } }))[1]!;
   expect(from(quoted, [otherModel, ...tdxFiles(old), ...tdxFiles(quoted), ...tdxFiles(old)])).toEqual(quoted);
+});
+
+const EXPIRED = { from: 0, until: AN_HOUR.from - 1 };
+test.each([
+  ['the newer one, if both rate it alike', evaluated(18), evaluated(19), 1],
+  ['the newer one, if both have the same doubt', evaluated(18, 'OutOfDate'), evaluated(19, 'OutOfDate'), 1],
+  ['the older one, if the newer demands an update', evaluated(18), evaluated(19, 'OutOfDate'), 0],
+  ['the newer one, if it has dropped a doubt', evaluated(18, 'SWHardeningNeeded'), evaluated(19), 1],
+  [
+    'the newer one, although the older lasts longer',
+    evaluated(18),
+    { ...evaluated(19), valid: { tcb: AN_HOUR, qe: AN_HOUR } },
+    1,
+  ],
+  ['the older one, if the newer has expired', evaluated(18), { ...evaluated(19), valid: { tcb: EXPIRED } }, 0],
+])('A5: of two evaluations, a quote takes %s', (_, older, newer, taken) => {
+  const issues = [older, newer].map((changes) => attestTdx('00', changes));
+  expect(from(quoted, issues.flatMap(tdxFiles))?.collateral.slice(1, 3)).toEqual(issues[taken]!.collateral.slice(1, 3));
 });
 
 test('other files are neither evidence nor collateral', () => {

@@ -10,6 +10,7 @@ import {
   canonicalSnpReport,
   encodeTdxQuote,
   endorsementProblem,
+  guestOf,
   issuedBy,
   isTcbSigner,
   parseSnpReport,
@@ -23,12 +24,13 @@ import {
   validityOf,
   verifyReportSignature,
   type Attestation,
+  type FirmwarePolicy,
   type ParsedCertificate,
   type SnpReport,
   type TdxPlatform,
   type VirtualTpm,
 } from '@scs/protocol/attestation';
-import { hex } from '@scs/protocol/core';
+import { fromHex, hex } from '@scs/protocol/core';
 
 type Files = readonly Uint8Array[];
 /** A report or a quote, with the certificates that its host added. */
@@ -92,25 +94,83 @@ const snpCollateral = (raw: Uint8Array, report: SnpReport, files: Files): string
   return [leaf, issuer].flatMap((one) => one?.toString() ?? []);
 };
 
+/** One issue of Intel's TCB info or QE identity. */
+interface Issue {
+  readonly text: string;
+  readonly tcbEvaluationDataNumber: number;
+  readonly nextUpdate: number;
+}
+/** Keeps each evaluation's latest issue, the oldest evaluation first. Expired ones count only if all have expired. */
+const latestIssues = (issues: readonly Issue[], time: number): readonly Issue[] => {
+  const current = issues.filter(({ nextUpdate }) => nextUpdate > time);
+  const sorted = (current.length > 0 ? current : issues).toSorted(
+    (a, b) => a.tcbEvaluationDataNumber - b.tcbEvaluationDataNumber || a.nextUpdate - b.nextUpdate,
+  );
+  return [...new Map(sorted.map((issue) => [issue.tcbEvaluationDataNumber, issue])).values()];
+};
+
 /**
- * Returns Intel's signing certificate, its firmware ratings (`tcb`) for this model of machine
- * (`fmspc`), the identity of its quoting enclave (`qe`), and two revocation lists.
+ * Returns a collateral for each of Intel's evaluations in the files, the oldest first. Each has Intel's signing
+ * certificate, its firmware ratings (`tcb`) for this model of machine (`fmspc`), the identity of its quoting enclave
+ * (`qe`), and two revocation lists.
  */
-const tdxCollateral = ({ root, authority, fmspc }: TdxPlatform, files: Files): string[] => {
+const tdxCollaterals = ({ root, authority, fmspc }: TdxPlatform, files: Files, time: number): string[][] => {
   const signer = longestValid(files.flatMap(certificatesIn), (one) =>
     isTcbSigner(one, root) ? validityOf(one).until : undefined,
   );
   if (!signer) return [];
-  const texts = files.map(textOf);
+  const tcbs: Issue[] = [];
+  const qes: Issue[] = [];
+  for (const text of files.map(textOf)) {
+    const [tcb, qe] = [readTcbInfo(text, signer), readQeIdentity(text, signer)];
+    if (tcb?.fmspc === fmspc) tcbs.push({ ...tcb, text });
+    if (qe) qes.push({ ...qe, text });
+  }
   const lists = files.map(revocationListIn);
-  const tcb = longestValid(texts, (text) => {
-    const info = readTcbInfo(text, signer);
-    return info?.fmspc === fmspc ? info.nextUpdate : undefined;
-  });
-  const qe = longestValid(texts, (text) => readQeIdentity(text, signer)?.nextUpdate);
   const listOf = (issuer: ParsedCertificate) =>
     longestValid(lists, (der) => revocationList(der, issuer)?.valid.until)?.toString('base64');
-  return [signer.toString(), tcb, qe, listOf(root), listOf(authority)].map((part) => part ?? '');
+  const [rootList, pckList, identities] = [listOf(root), listOf(authority), latestIssues(qes, time)];
+  return (tcbs.length > 0 ? latestIssues(tcbs, time) : [undefined]).map((tcb) => {
+    const qe =
+      identities.find((one) => one.tcbEvaluationDataNumber === tcb?.tcbEvaluationDataNumber) ?? identities.at(-1);
+    return [signer.toString(), tcb?.text, qe?.text, rootList, pckList].map((part) => part ?? '');
+  });
+};
+
+/** Returns a TDX attestation once for each evaluation in the files, the oldest first. */
+const underEachEvaluation = (attestation: Attestation, files: Files, time: number): readonly Attestation[] => {
+  const quote = parseTdxQuote(fromHex(attestation.report));
+  const platform = quote && platformOf(quote);
+  return (platform ? tdxCollaterals(platform, files, time) : []).map((collateral) => ({ ...attestation, collateral }));
+};
+
+const firmwareProblem = (attestation: Attestation, policy: FirmwarePolicy): string | undefined => {
+  const guest = guestOf(attestation, ANY_TIME);
+  return typeof guest === 'string' ? guest : guest.upToDate(policy);
+};
+
+/**
+ * A guest does not know the policy. So it shows the newest evaluation that rates it no worse than the oldest does,
+ * and a patched machine meets a raised minimum before the vote.
+ */
+const bestEvaluated = (candidates: readonly Attestation[]): Attestation | undefined => {
+  if (candidates.length < 2) return candidates[0];
+  const problems = candidates.map((one) => firmwareProblem(one, { minimumTcb: 0n }));
+  return candidates.findLast((_, i) => problems[i] === undefined || problems[i] === problems[0]);
+};
+
+/** Warns about an accepted machine that Intel's newest evaluation in the files would make the policy refuse. */
+export const comingRefusal = (
+  attestation: Attestation,
+  files: Files,
+  policy: FirmwarePolicy,
+  time: number,
+): string | undefined => {
+  const newest = underEachEvaluation(attestation, files, time).at(-1);
+  if (!newest || newest.collateral.includes('') || firmwareProblem(attestation, policy)) return undefined;
+  const problem = firmwareProblem(newest, policy);
+  if (problem === undefined) return undefined;
+  return `Under Intel's newest evaluation, the masters would refuse this machine: ${problem}. Update its firmware now. That evaluation counts once the policy demands it, and at the latest about a year after Intel published it.`;
 };
 
 /** Describes bytes from which `assembleAttestation` makes nothing, with the cause if it is known. */
@@ -121,10 +181,14 @@ export const unreadableEvidence = (raw: Uint8Array): string => {
   return reason ? `a report ${reason}` : 'neither an SEV-SNP report (versions 2 to 6) nor a TDX quote (4 or 5)';
 };
 
-/** Returns undefined unless given a report or a quote. Verification reports missing collateral. */
+/**
+ * Returns undefined unless given a report or a quote. Verification reports missing collateral. Intel's documents that
+ * have expired by `time` are passed over.
+ */
 export const assembleAttestation = (
   { raw, certificates, tpm }: RawHardwareEvidence,
   files: Files,
+  time = Date.now(),
 ): Attestation | undefined => {
   const report = parseSnpReport(raw);
   if (report)
@@ -136,12 +200,6 @@ export const assembleAttestation = (
     };
   const quote = parseTdxQuote(raw);
   if (!quote) return undefined;
-  const canonical = encodeTdxQuote(quote);
-  const platform = platformOf(parseTdxQuote(canonical) ?? quote);
-  return {
-    kind: 'tdx',
-    report: hex(canonical),
-    collateral: platform ? tdxCollateral(platform, files) : [],
-    ...(tpm && { tpm }),
-  };
+  const bare: Attestation = { kind: 'tdx', report: hex(encodeTdxQuote(quote)), collateral: [], ...(tpm && { tpm }) };
+  return bestEvaluated(underEachEvaluation(bare, files, time)) ?? bare;
 };

@@ -11,21 +11,28 @@ export interface Expiry {
   /** All issues of one document have the same name, such as `TCB info 90c06f000000`. */
   readonly document: string;
   readonly until: number;
+  /** The `tcbEvaluationDataNumber` of a TCB info or a QE identity. */
+  readonly evaluation?: number;
 }
 
 export const TCB_INFO = 'TCB info ';
 export const QE_IDENTITY = 'QE identity';
 export const LIST_OF = 'revocation list of ';
 
-const nextUpdate = () => z.iso.datetime().transform(Date.parse);
+const issued = () => z.object({ nextUpdate: z.iso.datetime().transform(Date.parse), tcbEvaluationDataNumber: z.int() });
+const expiryOf = (document: string, issue: z.infer<ReturnType<typeof issued>>): Expiry => ({
+  document,
+  until: issue.nextUpdate,
+  evaluation: issue.tcbEvaluationDataNumber,
+});
 const IntelDocument = z.lazy(() =>
   z.union([
     z
-      .object({ tcbInfo: z.object({ id: z.literal('TDX'), fmspc: z.hex().length(12), nextUpdate: nextUpdate() }) })
-      .transform(({ tcbInfo }) => ({ document: TCB_INFO + tcbInfo.fmspc.toLowerCase(), until: tcbInfo.nextUpdate })),
+      .object({ tcbInfo: issued().extend({ id: z.literal('TDX'), fmspc: z.hex().length(12) }) })
+      .transform(({ tcbInfo }) => expiryOf(TCB_INFO + tcbInfo.fmspc.toLowerCase(), tcbInfo)),
     z
-      .object({ enclaveIdentity: z.object({ id: z.literal('TD_QE'), nextUpdate: nextUpdate() }) })
-      .transform(({ enclaveIdentity }) => ({ document: QE_IDENTITY, until: enclaveIdentity.nextUpdate })),
+      .object({ enclaveIdentity: issued().extend({ id: z.literal('TD_QE') }) })
+      .transform(({ enclaveIdentity }) => expiryOf(QE_IDENTITY, enclaveIdentity)),
   ]),
 );
 
@@ -34,6 +41,10 @@ export const documentIn = (file: Uint8Array): Expiry | undefined => {
   const list = listHeading(revocationListIn(file));
   return list ? { document: LIST_OF + list.issuer, until: list.until } : parseJsonAs(IntelDocument, textOf(file));
 };
+
+/** Whether the file is of an evaluation that the policy's `tdx.minimumEvaluation` refuses. */
+export const isBelowMinimum = (file: Uint8Array, minimum = 0): boolean =>
+  (documentIn(file)?.evaluation ?? Infinity) < minimum;
 
 /** The masters ignore the dates of AMD's other certificates. */
 const datedCertificatesIn = (file: Uint8Array): readonly Expiry[] =>

@@ -80,11 +80,20 @@ test.each<[VendorReply, string]>([
   [{ status: 200, body: new Uint8Array(2 ** 20 + 1) }, 'answers with more than 1 MiB'],
 ])('a final answer loses only its file, and is not asked for again: %#', async (reply, why) => {
   const { services, fetcher, asked } = await start();
-  services.trouble = (path) => (path.includes('/tcb?') ? reply : undefined);
+  services.trouble = (path) => (path.endsWith('=90c06f000000') ? reply : undefined);
   const { files, problems } = await fetcher.fetch(sourcesFor(quote));
   expect(problems).toEqual([`tcb-90c06f000000.json: ${new URL(services.url).host} ${why}`]);
-  expect([...files.keys()]).toEqual(['platform.crl', 'platform-signer.pem', 'qe.json', 'root.crl', 'intel.pem']);
-  expect(asked('/tcb?')).toHaveLength(1);
+  expect([...files.keys()]).toEqual([
+    'tcb-90c06f000000-early.json',
+    'intel-signer.pem',
+    'platform.crl',
+    'platform-signer.pem',
+    'qe.json',
+    'qe-early.json',
+    'root.crl',
+    'intel.pem',
+  ]);
+  expect(asked('/tcb?')).toHaveLength(2);
 });
 
 test('a service that is down gets three requests in all, and the other services still deliver', async () => {
@@ -92,7 +101,7 @@ test('a service that is down gets three requests in all, and the other services 
   services.trouble = (path) => (path.includes('/certification/') ? { status: 503 } : undefined);
   const { files, problems } = await fetcher.fetch(sourcesFor(quote));
   expect(asked('/certification/')).toHaveLength(3);
-  expect(problems).toHaveLength(3);
+  expect(problems).toHaveLength(5);
   expect([...files.keys()]).toEqual(['root.crl', 'intel.pem']);
 });
 
@@ -112,7 +121,9 @@ test("files under any name tell which of Intel's documents to renew", () => {
   const files = [...tdxFiles(quote), genoa.revocation, utf8('of no use')];
   expect(renewalsOf(files).map(({ file }) => file)).toEqual([
     'tcb-90c06f000000.json',
+    'tcb-90c06f000000-early.json',
     'qe.json',
+    'qe-early.json',
     'root.crl',
     'platform.crl',
   ]);

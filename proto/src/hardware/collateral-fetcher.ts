@@ -131,6 +131,8 @@ export class CollateralFetcher {
       const body = await readAtMost(reply, MAX_FILE_BYTES);
       const status = reply.statusCode ?? 0;
       if (status === 200) return downloadIn(source, reply, body);
+      const { fallback, ...rest } = source;
+      if (fallback && (status === 404 || status === 410)) return await this.#ask({ ...rest, path: fallback }, signal);
       if (status === 429 || status >= 500)
         return { why: `answers ${status}`, retryAfterMs: retryAfterMs(reply, this.#clock.now()) };
       return { why: status === 404 ? 'answers 404: it does not know this machine or file' : `answers ${status}` };

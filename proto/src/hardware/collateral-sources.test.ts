@@ -59,8 +59,10 @@ test.each([
     'TDX/00806f050000/processor',
     [
       `document tcb-00806f050000.json ${INTEL}/tdx/certification/v4/tcb?fmspc=00806f050000 intel-signer.pem`,
+      `document tcb-00806f050000-early.json ${INTEL}/tdx/certification/v4/tcb?fmspc=00806f050000&update=early intel-signer.pem`,
       `document processor.crl ${INTEL}/sgx/certification/v4/pckcrl?ca=processor&encoding=der processor-signer.pem`,
       `document qe.json ${INTEL}/tdx/certification/v4/qe/identity`,
+      `document qe-early.json ${INTEL}/tdx/certification/v4/qe/identity?update=early`,
       `document root.crl ${ROOT}/IntelSGXRootCA.der`,
       `certificate intel.pem ${ROOT}/Intel_SGX_Provisioning_Certification_RootCA.pem`,
     ],
@@ -81,8 +83,8 @@ const [signer, tcb, qe] = quote.collateral.map((part) => utf8(part)) as [Uint8Ar
 
 test('each document brings the renewal of those that it needs', () => {
   expect([tcb, qe, signer].map((file) => renewalsOf([file]).map((one) => one.file))).toEqual([
-    ['tcb-90c06f000000.json', 'qe.json', 'root.crl'],
-    ['qe.json', 'root.crl'],
+    ['tcb-90c06f000000.json', 'tcb-90c06f000000-early.json', 'qe.json', 'qe-early.json', 'root.crl'],
+    ['qe.json', 'qe-early.json', 'root.crl'],
     [],
   ]);
 });
@@ -90,7 +92,7 @@ test('each document brings the renewal of those that it needs', () => {
 test("a cloud's key expires, and Intel's capitals name the same document", () => {
   const cloud = testChip('', 1n, { bits: 1536, cloud: 'CN=cloud.example' });
   const capitals = JSON.stringify({
-    tcbInfo: { id: 'TDX', fmspc: '90C06F000000', nextUpdate: '2020-01-01T00:00:00Z' },
+    tcbInfo: { id: 'TDX', fmspc: '90C06F000000', nextUpdate: '2020-01-01T00:00:00Z', tcbEvaluationDataNumber: 1 },
   });
   const files = [...cloud.collateral, capitals, capitals.replace('TDX', 'SGX').replace('90C', '91C')];
   expect(expiriesIn(files.map((file) => utf8(file))).map(({ document }) => document)).toEqual([

@@ -26,6 +26,8 @@ export interface CollateralSource {
   readonly file: string;
   readonly service: keyof typeof ORIGINS;
   readonly path: string;
+  /** The path to ask if the service does not have the first. Intel answers 410 for an evaluation older than its default. */
+  readonly fallback?: string;
   /** A document expires, and is fetched again. A certificate is fetched once. */
   readonly kind: 'document' | 'certificate' | 'vcek';
   /** The reply's header that has the signer's certificates, and the file for them. */
@@ -74,22 +76,32 @@ const fromAmd = (product: string, id: string, tcb: string): readonly CollateralS
   return [...shared, { file: `${product}-${id.slice(0, 16)}-${tcb}.der`, service: 'amd', path, kind: 'vcek' }];
 };
 
+/**
+ * Intel's default is the evaluation of a year ago. So a document is fetched in the evaluation that the policy demands
+ * at least, and also in the newest, which Intel calls early.
+ */
+const evaluationsOf = (name: string, path: string, minimum: number | undefined): readonly CollateralSource[] => {
+  const withQuery = (query: string): string => `${path}${path.includes('?') ? '&' : '?'}${query}`;
+  const demanded = minimum ? { path: withQuery(`tcbEvaluationDataNumber=${minimum}`), fallback: path } : { path };
+  return [
+    { file: `${name}.json`, service: 'intel', kind: 'document', ...demanded },
+    { file: `${name}-early.json`, service: 'intel', kind: 'document', path: withQuery('update=early') },
+  ];
+};
 /** The FMSPC is Intel's code for a processor's model and platform. */
-const tcbInfoOf = (fmspc: string): CollateralSource => ({
-  file: `tcb-${fmspc}.json`,
-  service: 'intel',
-  path: `/tdx/certification/v4/tcb?fmspc=${fmspc}`,
-  kind: 'document',
-  signer: { header: 'TCB-Info-Issuer-Chain', file: 'intel-signer.pem' },
-});
+const tcbInfoOf = (fmspc: string, minimum: number | undefined): readonly CollateralSource[] =>
+  evaluationsOf(`tcb-${fmspc}`, `/tdx/certification/v4/tcb?fmspc=${fmspc}`, minimum).map((source) => ({
+    ...source,
+    signer: { header: 'TCB-Info-Issuer-Chain', file: 'intel-signer.pem' },
+  }));
 const caOf = (authority: string): string => (authority.includes('Processor') ? 'processor' : 'platform');
 const pckListOf = (ca: string): CollateralSource => {
   const path = `/sgx/certification/v4/pckcrl?ca=${ca}&encoding=der`;
   const signer = { header: 'SGX-PCK-CRL-Issuer-Chain', file: `${ca}-signer.pem` };
   return { file: `${ca}.crl`, service: 'intel', path, kind: 'document', signer };
 };
-const FOR_ALL_OF_INTEL: readonly CollateralSource[] = [
-  { file: 'qe.json', service: 'intel', path: '/tdx/certification/v4/qe/identity', kind: 'document' },
+const forAllOfIntel = (minimum: number | undefined): readonly CollateralSource[] => [
+  ...evaluationsOf('qe', '/tdx/certification/v4/qe/identity', minimum),
   { file: 'root.crl', service: 'intelRoot', path: '/IntelSGXRootCA.der', kind: 'document' },
 ];
 const INTEL_ROOT: CollateralSource = {
@@ -126,24 +138,25 @@ export const machinesLacking = (attestation: Attestation): readonly string[] => 
   return kind !== 'simulated' && (collateral.length < 2 || collateral.includes('')) ? machinesOf(attestation) : [];
 };
 
-/** Returns the files that a machine of this name needs, with its maker's root. */
-export const sourcesOfMachine = (machine: string): readonly CollateralSource[] => {
+/** Returns the files that a machine of this name needs, with its maker's root. `minimum` is the policy's evaluation. */
+export const sourcesOfMachine = (machine: string, minimum?: number): readonly CollateralSource[] => {
   const [product = '', id = '', detail = ''] = machine.split('/');
   if (product !== 'TDX') return fromAmd(product, id, detail);
-  return [tcbInfoOf(id), pckListOf(detail), ...FOR_ALL_OF_INTEL, INTEL_ROOT];
+  return [...tcbInfoOf(id, minimum), pckListOf(detail), ...forAllOfIntel(minimum), INTEL_ROOT];
 };
 
-export const sourcesFor = (attestation: Pick<Attestation, 'report'>): readonly CollateralSource[] =>
-  machinesOf(attestation).flatMap(sourcesOfMachine);
+export const sourcesFor = (attestation: Pick<Attestation, 'report'>, minimum?: number): readonly CollateralSource[] =>
+  machinesOf(attestation).flatMap((machine) => sourcesOfMachine(machine, minimum));
 
-const renewalOf = (document: string): readonly CollateralSource[] => {
-  if (document.startsWith(TCB_INFO)) return [tcbInfoOf(document.slice(TCB_INFO.length)), ...FOR_ALL_OF_INTEL];
+const renewalOf = (document: string, minimum: number | undefined): readonly CollateralSource[] => {
+  if (document.startsWith(TCB_INFO))
+    return [...tcbInfoOf(document.slice(TCB_INFO.length), minimum), ...forAllOfIntel(minimum)];
   if (document.startsWith(`${LIST_OF}Intel SGX PCK`)) return [pckListOf(caOf(document))];
-  return document === QE_IDENTITY ? FOR_ALL_OF_INTEL : [];
+  return document === QE_IDENTITY ? forAllOfIntel(minimum) : [];
 };
 
 /** Returns the sources of the next issues of Intel's documents among `files`. */
-export const renewalsOf = (files: readonly Uint8Array[]): readonly CollateralSource[] => {
-  const sources = files.flatMap((file) => renewalOf(documentIn(file)?.document ?? ''));
+export const renewalsOf = (files: readonly Uint8Array[], minimum?: number): readonly CollateralSource[] => {
+  const sources = files.flatMap((file) => renewalOf(documentIn(file)?.document ?? '', minimum));
   return [...new Map(sources.map((source) => [source.file, source])).values()];
 };

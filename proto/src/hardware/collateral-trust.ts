@@ -9,7 +9,7 @@ import {
 } from '@scs/protocol/attestation';
 import { utf8 } from '@scs/protocol/core';
 import { certificatesIn, revocationListIn, textOf } from './assemble.ts';
-import { documentIn, type Expiry } from './collateral-expiry.ts';
+import { documentIn, isBelowMinimum, type Expiry } from './collateral-expiry.ts';
 
 /**
  * Returns a test of whether Intel has signed a file, under one of the genesis' `roots`. `files`
@@ -40,8 +40,14 @@ const contentsOf = (file: Uint8Array): readonly Expiry[] => {
   return certificatesIn(file).map((one) => ({ document: one.subject, until: validityOf(one).until }));
 };
 
-/** Whether `fetched` has each document and certificate of `held`, in an issue that lasts at least as long. */
-export const supersedes = (fetched: Uint8Array, held: Uint8Array): boolean =>
-  contentsOf(held).every(({ document, until }) =>
-    contentsOf(fetched).some((one) => one.document === document && one.until >= until),
+/**
+ * Whether `fetched` has each document and certificate of `held`, in an issue that lasts at least as long. If only one
+ * of the two meets the policy's `minimum` evaluation, that one wins.
+ */
+export const supersedes = (fetched: Uint8Array, held: Uint8Array, minimum?: number): boolean => {
+  const isHeldRefused = isBelowMinimum(held, minimum);
+  const byDate = isHeldRefused === isBelowMinimum(fetched, minimum);
+  return contentsOf(held).every(({ document, until }) =>
+    contentsOf(fetched).some((one) => one.document === document && (byDate ? one.until >= until : isHeldRefused)),
   );
+};

@@ -13,7 +13,7 @@ test.each<[CheckName, string, Partial<Guest>, string]>([
   ['up to date', 'TCB 47 is too low', {}, "Update the machine's firmware"],
   ['up to date', 'AMD has revoked its signing key 1', {}, 'scs-collateral'],
   ['up to date', 'the TCB info expired', {}, 'scs-collateral'],
-  ['up to date', 'TCB evaluation 17 is too low', {}, 'scs-collateral'],
+  ['up to date', 'TCB evaluation 17 is too low', {}, 'files of that evaluation'],
   ['genuine', 'the collateral is no VCEK', {}, 'scs-collateral'],
   ['genuine', '', {}, 'enclave.roots'],
   ['registered', '', {}, 'Turn off the masking'],

@@ -22,10 +22,15 @@ const REMEDIES: Readonly<Record<CheckName, (guest: Guest) => string>> = {
   genuine: () => "Use a machine of a generation whose root is in the genesis' enclave.roots.",
 };
 
-export const remedyFor = (check: CheckName, problem: string, guest: Guest): string =>
-  isOfCollateral(problem)
+const BY_EVALUATION =
+  "ConfigMap scs-collateral needs Intel's files of that evaluation, and none of an older one. With the chart's hardware.collateral.renew, the agent sees to that within minutes, if Intel has published it. Otherwise kubectl symphony group attest check prints the downloads.";
+
+export const remedyFor = (check: CheckName, problem: string, guest: Guest): string => {
+  if (problem.startsWith('TCB evaluation')) return BY_EVALUATION;
+  return isOfCollateral(problem)
     ? `ConfigMap scs-collateral needs this machine's current files. With the chart's hardware.collateral.renew, the agent fetches missing ones within minutes and renews Intel's daily. Remove those of a revoked key.`
     : REMEDIES[check](guest);
+};
 
 /** Says why a Vault with this `spec.measurements` refuses a guest that the policy allows. */
 export const unlistedByVault = (measurements: readonly string[], { measurement }: Guest): string | undefined =>

@@ -21,7 +21,7 @@ export interface VendorServices extends AsyncDisposable {
   readonly url: string;
   /** The chips that AMD knows. One with an ID of 8 bytes is a Turin, and any other a Genoa. */
   chips: readonly AmdChip[];
-  /** Intel serves the collateral of these attestations. */
+  /** Intel serves the collateral of these attestations. A model's first is the default, and its last the early one. */
   quotes: readonly Attestation[];
   /** Answers a request in the service's place, unless it returns undefined. */
   trouble: (path: string) => VendorReply | 'hang up' | undefined;
@@ -49,14 +49,21 @@ const amdReply = (chips: readonly AmdChip[], { pathname, searchParams }: URL): V
   return ok(chip && new X509Certificate(chip.collateral[0]).raw);
 };
 
+const evaluationOf = ({ collateral }: Pick<Attestation, 'collateral'>): number =>
+  Number(/"tcbEvaluationDataNumber":(\d+)/.exec(collateral[1] ?? '')?.[1]);
+
 const intelReply = (quotes: readonly Attestation[], { pathname, searchParams }: URL): VendorReply => {
   const machines = quotes.map(({ report, collateral }) => ({
     ...platformOf(parseTdxQuote(fromHex(report))!)!,
     collateral,
   }));
   const fmspc = searchParams.get('fmspc')?.toLowerCase();
-  const machine = machines.find((one) => fmspc === undefined || one.fmspc === fmspc);
-  if (!machine) return { status: 404 };
+  const issues = machines.filter((one) => fmspc === undefined || one.fmspc === fmspc);
+  const [update, number] = [searchParams.get('update'), searchParams.get('tcbEvaluationDataNumber')];
+  if (update !== null && number !== null) return { status: 400 };
+  const numbered = issues.filter((one) => number === null || evaluationOf(one) === Number(number));
+  const machine = numbered.at(update === 'early' ? -1 : 0);
+  if (!machine) return { status: issues[0] && Number(number) < evaluationOf(issues[0]) ? 410 : 404 };
   const [signer = '', tcb, qe, rootList = '', pckList = ''] = machine.collateral;
   const root = machine.root.toString();
   const chain = encodeURIComponent(signer + root);

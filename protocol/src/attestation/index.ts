@@ -1,6 +1,6 @@
 /** Verification of attestation reports: AMD SEV-SNP, Intel TDX and simulated enclaves. */
 export { Attestation, reportData, type EnclaveIdentity, type VirtualTpm } from './attestation.ts';
-export { asChip, chipLabel, cloudAsChip, listedHostData, type Guest } from './guest.ts';
+export { asChip, chipLabel, cloudAsChip, listedHostData, type FirmwarePolicy, type Guest } from './guest.ts';
 export { attest, attestData, chipStatement, SimulatedChip } from './simulated-enclave.ts';
 export {
   canonicalSnpReport,

@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { startReportData, type StartReport } from '@scs/protocol/attestation';
 import { A_SLICE, AN_HOUR, onHardware } from '@scs/protocol/testing/enclaves/hardware.ts';
 import { attestSnp, testChip } from '@scs/protocol/testing/enclaves/snp-certificates.ts';
+import { attestTdx, evaluated, PPID, TDX_MEASUREMENT, TDX_ROOT, tdxFiles } from '@scs/protocol/testing/enclaves/tdx.ts';
 import { MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
 import type { Pod } from '../../kube/objects.ts';
 import { StartChecks } from './start-checks.ts';
@@ -179,4 +180,20 @@ test('a pod that does not start is judged without its events, which only a place
     'Unschedulable',
   ]);
   expect(counts).toMatchObject({ events: 2, news: 2, attested: 0 });
+});
+
+test("A5: a node that Intel's newest evaluation would refuse is accepted with a warning, which no other node hides", () => {
+  const onTdx = onHardware([TDX_ROOT], [PPID], { measurements: [TDX_MEASUREMENT] });
+  const attestation = attestTdx(startReportData('ab'), evaluated(18));
+  const verdicts = ['UpToDate', 'OutOfDate'].map((status) => {
+    const collateral = [attestation, attestTdx('', evaluated(19, status))].flatMap(tdxFiles);
+    const rules = { genesis: onTdx, policy: onTdx.policy, member: onTdx.actors.find(({ enterprise }) => enterprise) };
+    return judgeStartReport({ attestation }, 'ab', { ...rules, collateral, measurements: [] }, AN_HOUR.from);
+  });
+  expect(verdicts[0]).toMatchObject({ reason: 'Accepted' });
+  expect(overallVerdict(verdicts)).toEqual({
+    status: 'True',
+    reason: 'FirmwareUpdateDue',
+    message: expect.stringMatching(/newest evaluation.* OutOfDate.* Update its firmware/),
+  });
 });

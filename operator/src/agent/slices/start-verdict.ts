@@ -1,13 +1,16 @@
 /** Turns the start reports of a Vault's pods into its condition EnclavesAccepted (rule A2). */
 import { chipLabel, rehearse, startReportData, type Rehearsal, type StartReport } from '@scs/protocol/attestation';
-import { remedyFor, unlistedByVault } from '@scs/proto';
+import { comingRefusal, remedyFor, unlistedByVault } from '@scs/proto';
 import type { Diagnosis } from '../pod-diagnosis.ts';
 
 export interface Verdict extends Diagnosis {
   readonly status: 'True' | 'False' | 'Unknown';
 }
 /** The rules by which the masters would judge a task of this enterprise. */
-export type MastersRules = Pick<Rehearsal, 'genesis' | 'policy' | 'member'>;
+export interface MastersRules extends Pick<Rehearsal, 'genesis' | 'policy' | 'member'> {
+  /** The files of ConfigMap scs-collateral, which may hold a newer evaluation than a report shows. */
+  readonly collateral?: readonly Uint8Array[];
+}
 
 export const checking = (message: string): Verdict => ({ status: 'Unknown', reason: 'Checking', message });
 
@@ -23,7 +26,7 @@ export const withoutAttestation = ({ fault }: { readonly fault?: StartReport['fa
 export const judgeStartReport = (
   { attestation, fault }: StartReport,
   nonce: string,
-  { measurements, ...rules }: MastersRules & { readonly measurements: readonly string[] },
+  { measurements, collateral = [], ...rules }: MastersRules & { readonly measurements: readonly string[] },
   time: number,
 ): Verdict => {
   if (!attestation) return withoutAttestation({ fault });
@@ -39,6 +42,8 @@ export const judgeStartReport = (
   const unlisted = unlistedByVault(measurements, guest);
   if (unlisted) return refused(`${unlisted} ${facts}`);
   if (fault) return refused(`${fault.message} ${facts}`, fault.code);
+  const warning = comingRefusal(attestation, collateral, rules.policy.enclave, time);
+  if (warning) return { status: 'True', reason: 'FirmwareUpdateDue', message: `${warning} ${facts}` };
   return { status: 'True', reason: 'Accepted', message: `The policy in force accepts its enclave. ${facts}` };
 };
 
@@ -49,5 +54,6 @@ export const overallVerdict = (verdicts: readonly Verdict[]): Verdict => {
   const refusal = verdicts.find(
     ({ status, reason }) => status === 'False' && !(accepted && reason === 'Unschedulable'),
   );
-  return refusal ?? accepted ?? verdicts[0] ?? checking('No pod of this Vault has attested yet.');
+  const warned = verdicts.find(({ reason }) => reason === 'FirmwareUpdateDue');
+  return refusal ?? warned ?? accepted ?? verdicts[0] ?? checking('No pod of this Vault has attested yet.');
 };

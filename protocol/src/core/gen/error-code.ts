@@ -230,6 +230,7 @@ export type ErrorCode =
   | 'FileUnreadable'
   | 'FileUnwritable'
   | 'FindingDiffers'
+  | 'FirmwareUpdateDue'
   | 'FolderMissing'
   | 'Forbidden'
   | 'Fork'

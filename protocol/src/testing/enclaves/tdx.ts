@@ -194,3 +194,9 @@ export const tdxFiles = ({
   Buffer.from(rootList, 'base64'),
   utf8(`-----BEGIN X509 CRL-----\n${pckList}\n-----END X509 CRL-----\n`),
 ];
+
+/** The collateral of this evaluation, which gives the platform that status. */
+export const evaluated = (tcbEvaluationDataNumber: number, tcbStatus = 'UpToDate'): TdxChanges => ({
+  tcbInfo: { tcbEvaluationDataNumber, tcbLevels: TCB_INFO.tcbLevels.map((level) => ({ ...level, tcbStatus })) },
+  qeIdentity: { tcbEvaluationDataNumber },
+});
