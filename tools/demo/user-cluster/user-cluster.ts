@@ -85,13 +85,17 @@ const findWayToPull = async (
 
   const withoutLogin = await tryPulling(kubectl, { image, values }, count);
   if (withoutLogin === undefined) return values;
-  const login = await loginFor(upload.repository);
+  const login = await loginFor(upload.repository).catch((cause: Error) => {
+    throw new Error(`A node can't pull from ${upload.repository}.\n${withoutLogin}\n${cause.message}`, { cause });
+  });
   if (login === undefined) throw refusal(withoutLogin);
   await applyLogin(kubectl, login, [SYSTEM]);
   const withSecret = { ...values, imagePullSecrets: [{ name: PULL_SECRET }] };
   const withLogin = await tryPulling(kubectl, { image, values: withSecret }, count);
   if (withLogin !== undefined) throw refusal(withLogin);
-  say(`The nodes can pull with your login, so the demo's namespaces get it as the Secret ${PULL_SECRET}.`);
+  say(
+    `The nodes can pull with your login, so the demo's namespaces get it as the Secret ${PULL_SECRET}. If it expires, later pulls fail.`,
+  );
   return withSecret;
 };
 
@@ -107,8 +111,12 @@ const tryCluster = async (kubectl: Kubectl, upload: Upload, values: SiteValues, 
     return pulling;
   } catch (cause) {
     checkInterrupt();
-    for (const notice of await removeDemo(kubectl)) say(notice);
-    say('A check failed, so the demo has removed what it made in the cluster.');
+    // A removal that fails must not hide the check's error.
+    const lines = await removeDemo(kubectl).then(
+      (notices) => [...notices, 'A check failed, so the demo has removed what it made in the cluster.'],
+      (error: unknown) => [`A check failed, and so did the removal. Run make clean-demo. ${String(error)}`],
+    );
+    for (const line of lines) say(line);
     throw cause;
   }
 };
