@@ -189,6 +189,8 @@ describe('a bucket', () => {
       'lack the permission kms:GenerateDataKey on bucket objects',
     ],
     ['wrong credentials', s3Error(403, 'InvalidAccessKeyId'), 'the credentials are wrong or have expired'],
+    ['an archived object', s3Error(403, 'InvalidObjectState'), 'has archived the object'],
+    ['a code that it does not know', s3Error(403, 'QuotaExceeded'), 'refuses s3:PutObject (QuotaExceeded)'],
     ['another region', s3Error(301, 'PermanentRedirect'), 'another region'],
   ])('a refusal is final and names %s', async (_what, answer, says) => {
     day.on(writing, answer);

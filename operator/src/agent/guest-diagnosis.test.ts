@@ -78,12 +78,25 @@ test('the five minutes count from the placement, and never for a ready pod', () 
     expect(diagnoseGuest(pod, [], 9 * MINUTE_MS)).toBeUndefined();
 });
 
-test('only a pod without a node gets advice on labels', () => {
-  const messageOf = (status: string) =>
-    diagnoseGuest(aPod({ phase: 'Failed', conditions: [{ type: 'PodScheduled', status, message: 'No.' }] }), [], 0)
-      ?.message;
-  expect([messageOf('False'), messageOf('True')]).toEqual([
-    expect.stringMatching(/^No\. Node Feature Discovery/),
-    'The pod failed.',
+test.each([
+  ['False', "1 node(s) didn't match Pod's node affinity/selector.", /selector\. Node Feature Discovery/],
+  ['False', '1 node(s) had untolerated taint.', /taint\.$/],
+  ['False', '1 Insufficient cpu.', /cpu\.$/],
+  ['True', "1 node(s) didn't match Pod's node affinity/selector.", /^The pod failed\.$/],
+])('with PodScheduled %s and "%s", the advice fits the cause', (status, message, words) => {
+  const pod = aPod({ phase: 'Failed', conditions: [{ type: 'PodScheduled', status, message }] });
+  expect(diagnoseGuest(pod, [], 0)?.message).toMatch(words);
+});
+
+test("a pull that times out names Kata's limit and the kubelet's", () => {
+  const { message } = diagnoseGuest(withSidecar(waiting('CreateContainerRequest timed out')), [], 0)!;
+  expect(message).toMatch(/networkPolicy.registry.*create_container_timeout.*runtimeRequestTimeout/);
+});
+
+test("a network plugin's failure counts only after five minutes, and blames no firmware", () => {
+  const events = [sandbox('failed to setup network for sandbox: plugin type="cilium-cni" failed (add)')];
+  expect([0, 5].map((minutes) => diagnoseGuest(aPod(), events, minutes * MINUTE_MS)?.message)).toEqual([
+    undefined,
+    expect.stringMatching(/cilium-cni.*network plugin gives the pod no network. Its log says more.$/),
   ]);
 });

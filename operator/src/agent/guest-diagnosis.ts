@@ -13,35 +13,49 @@ export interface PodEvent {
 /** A peer pod's VM takes minutes to boot. */
 const STARTS_WITHIN_MS = 5 * 60_000;
 const BLOCKED = /blocked by policy/;
-/** The guest's puller is called CDH. If a NetworkPolicy drops its packets, Kata reports only a timeout. */
-const GUEST_PULL =
-  /\bCDH\b|pull(ing)? image|image pull|CreateContainerRequest timed out|create container timeout|deadline exceeded/i;
+/** The guest's puller is called CDH. */
+const GUEST_PULL = /\bCDH\b|pull(ing)? image|image pull/i;
+/** Kata reports only a timeout, whether the pull is slow or a NetworkPolicy drops its packets. */
+const TIMED_OUT = /CreateContainerRequest timed out|create container timeout|deadline exceeded/i;
+/** These are containerd's and CRI-O's words for a failure of the network plugin. */
+const NO_NETWORK = /failed to (setup network|create pod network)|\bCNI\b/i;
 
 const ADVICE = {
-  BlockedByPolicy: "Compare the node's ociVersion and the chart's images with the initdata, and make that again.",
-  GuestPullFailed:
-    "A guest pulls its images itself. Allow the registry in the chart's networkPolicy.registry. The registry must need no password, and the initdata must list the image.",
-  SandboxFailed:
-    "Check that the node's firmware and kernel enable SEV-SNP or TDX, and that Kata is installed for the runtime class.",
-  StartTimedOut: "Check that the chart's networkPolicy.registry lets the guest reach the registry.",
+  policy: "Compare the node's ociVersion and the chart's images with the initdata, and make that again.",
+  pull: "A guest pulls its images itself. Check that the chart's networkPolicy.registry allows the registry, that the registry needs no password, and that the initdata lists the image.",
+  timeout:
+    "A guest pulls its images itself. Check that the chart's networkPolicy.registry allows the registry. For a slow pull, raise Kata's create_container_timeout and the kubelet's runtimeRequestTimeout.",
+  network: "The node's network plugin gives the pod no network. Its log says more.",
+  sandbox:
+    "Check that Kata is installed for the runtime class, and that the node's firmware and kernel enable SEV-SNP or TDX. If they do, the node's journal has Kata's log.",
+  slow: "Check that the chart's networkPolicy.registry lets the guest reach the registry, and read the pod's events.",
 };
-const NO_LABEL_ADVICE = "Node Feature Discovery sets these labels, and Kata's chart does not install it by default.";
-const NO_ROOM_ADVICE =
-  "A guest needs all its memory at once, and its runtime class's overhead. Free that much on a node.";
-/** With Node Feature Discovery, Kata's runtime classes book one of these for each guest. */
-const NO_KEY = /Insufficient (sev-snp\.amd\.com\/esids|tdx\.intel\.com\/keys)/;
-const NO_KEY_ADVICE =
-  "Each guest takes one key of its node's memory encryption. Raise their number in the node's firmware, or lower slices.warm.most.";
+/** The scheduler gives a cause for each node. The first of these that it names gets its advice. */
+const SCHEDULING_ADVICE: readonly (readonly [cause: RegExp, advice: string])[] = [
+  // With Node Feature Discovery, Kata's runtime classes book one of these keys for each guest.
+  [
+    /Insufficient (sev-snp\.amd\.com\/esids|tdx\.intel\.com\/keys)/,
+    "Each guest takes one key of its node's memory encryption. Raise their number in the node's firmware, or lower slices.warm.most.",
+  ],
+  [
+    /Insufficient memory/,
+    "A guest needs all its memory at once, and its runtime class's overhead. Free that much on a node.",
+  ],
+  [
+    /^(?!.*Insufficient).*node affinity/,
+    "Node Feature Discovery sets these labels, and Kata's chart does not install it by default.",
+  ],
+];
 
 /** Each attempt has other IDs, which would cause a new status and event. */
 const withoutIds = (text: string): string => text.replaceAll(/(?<!sha256:)\b[0-9a-f]{64}\b/g, 'ID');
 
-const explained = (reason: keyof typeof ADVICE, cause: string): Diagnosis => ({
+const explained = (reason: string, advice: keyof typeof ADVICE, cause: string): Diagnosis => ({
   reason,
   message: `${withoutIds(cause)
     .replaceAll(/\s+/g, ' ')
     .slice(0, 450)
-    .replace(/[. ]+$/, '')}. ${ADVICE[reason]}`,
+    .replace(/[. ]+$/, '')}. ${ADVICE[advice]}`,
 });
 
 const conditionOf = ({ status }: Pod, type: string) => status?.conditions?.find((one) => one.type === type);
@@ -49,9 +63,8 @@ const conditionOf = ({ status }: Pod, type: string) => status?.conditions?.find(
 const unschedulable = (pod: Pod): Diagnosis | undefined => {
   const diagnosis = conditionOf(pod, 'PodScheduled')?.status === 'False' ? diagnosePod(pod) : undefined;
   if (!diagnosis) return undefined;
-  const ofRoom = NO_KEY.test(diagnosis.message) ? NO_KEY_ADVICE : NO_ROOM_ADVICE;
-  const advice = diagnosis.message.includes('Insufficient') ? ofRoom : NO_LABEL_ADVICE;
-  return { ...diagnosis, message: `${diagnosis.message} ${advice}` };
+  const advice = SCHEDULING_ADVICE.find(([cause]) => cause.test(diagnosis.message))?.[1];
+  return advice ? { ...diagnosis, message: `${diagnosis.message} ${advice}` } : diagnosis;
 };
 
 /** The runtime reports a container that the guest did not create as waiting, or as ended with StartError. */
@@ -60,8 +73,9 @@ const refusedByGuest = (pod: Pod): Diagnosis | undefined => {
     if (state?.running) continue;
     const ended = state?.terminated ?? lastState?.terminated;
     const cause = (ended?.reason === 'StartError' ? ended.message : state?.waiting?.message) ?? '';
-    if (BLOCKED.test(cause)) return explained('BlockedByPolicy', `Container ${name}: ${cause}`);
-    if (GUEST_PULL.test(cause)) return explained('GuestPullFailed', `Container ${name}: ${cause}`);
+    if (BLOCKED.test(cause)) return explained('BlockedByPolicy', 'policy', `Container ${name}: ${cause}`);
+    if (TIMED_OUT.test(cause)) return explained('GuestPullFailed', 'timeout', `Container ${name}: ${cause}`);
+    if (GUEST_PULL.test(cause)) return explained('GuestPullFailed', 'pull', `Container ${name}: ${cause}`);
   }
   return undefined;
 };
@@ -77,18 +91,23 @@ const lastMessage = (events: readonly PodEvent[], wanted: string): string | unde
 
 const sandboxFailure = (pod: Pod, events: readonly PodEvent[]): Diagnosis | undefined => {
   const cause = awaitsSandbox(pod) ? lastMessage(events, 'FailedCreatePodSandBox') : undefined;
-  if (cause === undefined) return undefined;
-  return explained(BLOCKED.test(cause) ? 'BlockedByPolicy' : 'SandboxFailed', cause);
+  // A network plugin often fails once, and the kubelet tries again.
+  if (cause === undefined || NO_NETWORK.test(cause)) return undefined;
+  return BLOCKED.test(cause)
+    ? explained('BlockedByPolicy', 'policy', cause)
+    : explained('SandboxFailed', 'sandbox', cause);
 };
 
 const overdue = (pod: Pod, events: readonly PodEvent[], now: number): Diagnosis | undefined => {
   const since = conditionOf(pod, 'PodScheduled')?.lastTransitionTime ?? pod.metadata.creationTimestamp;
   if (since === undefined || now - Date.parse(since) < STARTS_WITHIN_MS) return undefined;
-  if (!awaitsSandbox(pod)) return explained('StartTimedOut', 'The pod is not ready after five minutes');
+  if (!awaitsSandbox(pod)) return explained('StartTimedOut', 'slow', 'The pod is not ready after five minutes');
+  const unconnected = lastMessage(events, 'FailedCreatePodSandBox');
+  if (unconnected !== undefined) return explained('SandboxFailed', 'network', unconnected);
   // A mount often fails once while the kubelet fills its cache, so this cause counts only now.
   const unmounted = lastMessage(events, 'FailedMount');
   if (unmounted !== undefined) return { reason: 'SandboxFailed', message: unmounted.slice(0, 450) };
-  return explained('SandboxFailed', 'The guest has not started in five minutes');
+  return explained('SandboxFailed', 'sandbox', 'The guest has not started in five minutes');
 };
 
 /** Returns undefined if the pod is ready, or may still get so. `events` are the pod's, oldest first. */

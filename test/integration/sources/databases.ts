@@ -202,7 +202,7 @@ export const hardDatabaseScenarios = (system: () => Sources): void => {
     await expect.poll(() => sql('SELECT 1 FROM pg_locks WHERE NOT granted')).toHaveLength(1);
     await postgres.crash();
     expect(await reading).toMatch(/SourceUnavailable: shop: PostgreSQL at \S+ went away during the read$/);
-    expect(await read()).toMatch(/SourceUnavailable: shop: PostgreSQL at \S+ does not answer$/);
+    expect(await read()).toMatch(/SourceUnavailable: shop: PostgreSQL at \S+ does not answer( \(.+\))?$/);
     expect([await held(), await readdir(store().folders.incoming)]).toEqual([[], []]);
     await postgres.start();
     expect(await read({ query, cursor: undefined })).toContain('done: 5000 rows');

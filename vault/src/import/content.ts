@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import { foldColumnName, ImportError, MAX_FILE_BYTES, partitionsOf, readFileChunks, type FilePlace } from '@scs/ingest';
 import { inputsOfComputed, type StagingRules } from '@scs/ingest/staging';
+import { errorCode } from '@scs/runtime';
 import type { Sql } from '../store/database/database.ts';
 import { firstSeen, isAnyErased, type SeenFile } from '../store/subjects/erasures.ts';
 
@@ -28,7 +29,11 @@ const hashOf = async (path: FilePlace): Promise<string> => {
 export const contentOf = async (path: FilePlace): Promise<Content> => {
   // Nobody else writes the Vault's own copies.
   if (typeof path !== 'string') return { digest: await hashOf(path), ensureSame: () => Promise.resolve() };
-  const statFile = () => stat(path, { bigint: true }).catch(() => undefined);
+  const statFile = () =>
+    stat(path, { bigint: true }).catch((error: unknown) => {
+      if (errorCode(error) !== 'ENOENT') throw error;
+      return undefined;
+    });
   const before = await statFile();
   if (!before?.isFile()) throw new ImportError('FileMissing', 'there is no such file');
   if (before.size > MAX_FILE_BYTES)

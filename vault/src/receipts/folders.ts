@@ -225,7 +225,8 @@ export class ReceiptFolders {
   /** Leaves a file out for an error of that file or its person. Any other error is thrown again. */
   #leaveOutOrThrow(key: string, error: unknown): FileResult {
     const code = errorCode(error);
-    if (['EACCES', 'FileMissing', 'CloudMissing'].includes(code)) return leftOut(`The Vault can't open it (${code}).`);
+    if (['EACCES', 'FileMissing', 'FileUnreadable', 'CloudMissing'].includes(code))
+      return leftOut(`The Vault can't open it (${code}).`);
     if (!(error instanceof RequestRefused)) throw error;
     if (code === 'PictureUnreadable' || code === 'ReaderFailed') {
       this.#unreadable.set(key, error.detail);

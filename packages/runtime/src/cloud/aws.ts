@@ -5,6 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { StandardRetryStrategy, type StandardRetryStrategyOptions } from '@smithy/core/retry';
+import { errorCode } from '../logger.ts';
 import { agentProxy } from '../proxy.ts';
 import { BUSY, CloudError } from './cloud-error.ts';
 
@@ -37,7 +38,9 @@ export const mountedCredentials =
       const sessionToken = await read('session-token').catch(() => '');
       return { accessKeyId, secretAccessKey, expiration: new Date(), ...(sessionToken !== '' && { sessionToken }) };
     } catch (error) {
-      throw new CloudError('CloudRefused', `${secret} has no access-key-id and secret-access-key`, error);
+      const code = errorCode(error);
+      const why = code === 'ENOENT' ? 'has no access-key-id and secret-access-key' : `can't be read (${code})`;
+      throw new CloudError('CloudRefused', `${secret} ${why}`, error);
     }
   };
 

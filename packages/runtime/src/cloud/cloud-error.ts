@@ -2,6 +2,7 @@
 import { ServiceException } from '@smithy/core/client';
 import { isServerError, isThrottlingError, isTransientError } from '@smithy/core/retry';
 import { CodedError } from '../coded-error.ts';
+import { errorCode } from '../logger.ts';
 
 /**
  * CloudUnavailable is transient. CloudMissing means that the object does not exist, and
@@ -45,14 +46,24 @@ const WRONG_REGION: ReadonlySet<string> = new Set([
  */
 const MISSING_PERMISSION = /not authorized to perform:? ([a-z0-9-]+:[A-Za-z]+)/i;
 
-const refusalMessage = (error: Error, status: number | undefined, { permission, on }: CloudRequest): string => {
-  if (WRONG_CREDENTIALS.has(error.name)) return `${on}: the credentials are wrong or have expired (${error.name})`;
-  if (WRONG_REGION.has(error.name) || status === 301) return `${on} is in another region than the manifest says`;
-  if (error.name === 'RequestTimeTooSkewed') return `${on}: the clock of this machine is wrong`;
+/** The answer to HEAD has no body, and so no code. The SDK then makes up a name. */
+const hasCode = ({ name }: Error): boolean => /^[A-Z][A-Za-z.]{1,60}$/.test(name) && !name.startsWith('Unknown');
+const codeOf = (error: Error, status: number | undefined): string => {
+  if (status === undefined) return errorCode(error);
+  return hasCode(error) ? error.name : `status ${status}`;
+};
+
+const refusalMessage = (error: Error, status: number, { permission, on }: CloudRequest): string => {
+  const code = codeOf(error, status);
+  if (WRONG_CREDENTIALS.has(code)) return `${on}: the credentials are wrong or have expired (${code})`;
+  if (WRONG_REGION.has(code) || status === 301) return `${on} is in another region than the manifest says (${code})`;
+  if (code === 'RequestTimeTooSkewed') return `${on}: the clock of this machine is wrong`;
+  if (code === 'InvalidObjectState') return `${on} has archived the object (${code}); restore it there first`;
   const lacking = MISSING_PERMISSION.exec(error.message)?.[1];
-  if (lacking !== undefined || DENIED.has(error.name) || status === 401 || status === 403)
+  if (lacking !== undefined || DENIED.has(code))
     return `the credentials lack the permission ${lacking ?? permission} on ${on}`;
-  return `${on} refuses ${permission} (${error.name})`;
+  const isBareDenial = !hasCode(error) && (status === 401 || status === 403);
+  return `${on} refuses ${permission} (${code})${isBareDenial ? '; check the credentials and their permissions' : ''}`;
 };
 
 type SdkError = Parameters<typeof isThrottlingError>[0];
@@ -71,11 +82,17 @@ export const cloudError = (error: unknown, asked: CloudRequest): CloudError => {
   if (isThrottlingError(error))
     return new CloudError('CloudUnavailable', `${asked.on} is asked too often and wants us to wait`, error);
   const status = error instanceof ServiceException ? error.$metadata.httpStatusCode : undefined;
-  if (status === undefined || isTransientError(error) || isServerError(error))
-    return new CloudError('CloudUnavailable', `${asked.on} does not answer`, error);
+  const code = codeOf(error, status);
+  if (status === undefined) return new CloudError('CloudUnavailable', `${asked.on} does not answer (${code})`, error);
+  if (isTransientError(error) || isServerError(error))
+    return new CloudError('CloudUnavailable', `${asked.on} fails (${code})`, error);
   if (status === 404) return new CloudError('CloudMissing', `${asked.on} has no such object, or does not exist`, error);
   if (status === BUSY)
-    return new CloudError('CloudUnavailable', `${asked.on} is busy with another request for this object`, error);
+    return new CloudError(
+      'CloudUnavailable',
+      `${asked.on} is busy with another request for this object (${code})`,
+      error,
+    );
   if (status === 412) return new CloudError('CloudConflict', `${asked.on} has such an object already`, error);
   return new CloudError('CloudRefused', refusalMessage(error, status, asked), error);
 };

@@ -2,7 +2,14 @@
  * The interface of buckets, and the services that speak AWS's protocols, for the Vault and the
  * masters.
  */
-export { clientSettings, mountedCredentials, TRIES, TRIES_WHEN_THROTTLED, type CloudAccess } from './aws.ts';
+export {
+  clientSettings,
+  mountedCredentials,
+  TRIES,
+  TRIES_WHEN_THROTTLED,
+  type CloudAccess,
+  type Credentials,
+} from './aws.ts';
 export {
   PART_BYTES,
   readWholeBody,

@@ -26,6 +26,7 @@ import {
   type ObjectVersion,
 } from './bucket.ts';
 import { CloudError, cloudError } from './cloud-error.ts';
+import { RoleSessions } from './role-sessions.ts';
 
 export interface BucketLocation {
   readonly bucket: string;
@@ -67,10 +68,15 @@ export class S3Bucket implements Bucket {
   readonly #location: BucketLocation;
   readonly #client: S3Client;
   readonly #onceClient: S3Client;
+  /** Undefined for a Secret's keys, whose life SCS can neither know nor choose. */
+  readonly #sessions: RoleSessions | undefined;
+  /** The client that signs the URLs of each lifetime. */
+  readonly #signers = new Map<number, S3Client>();
   constructor(place: BucketLocation, access: CloudAccess) {
     this.#location = place;
     this.#client = clientOf(place, access, false);
     this.#onceClient = clientOf(place, access, true);
+    this.#sessions = access.credentials ? undefined : new RoleSessions(this.#client.config);
   }
 
   get(name: string, limit: number): Promise<Uint8Array<ArrayBuffer>> {
@@ -86,12 +92,12 @@ export class S3Bucket implements Bucket {
   }
   signedUrl(name: string, seconds: number): Promise<string> {
     return this.#withCloudErrors('s3:GetObject', () =>
-      getSignedUrl(this.#client, new GetObjectCommand(this.#at(name)), { expiresIn: seconds }),
+      getSignedUrl(this.#signerFor(seconds), new GetObjectCommand(this.#at(name)), { expiresIn: seconds }),
     );
   }
   signedPutUrl(name: string, seconds: number): Promise<string> {
     return this.#withCloudErrors('s3:PutObject', () =>
-      getSignedUrl(this.#client, new PutObjectCommand(this.#at(name)), { expiresIn: seconds }),
+      getSignedUrl(this.#signerFor(seconds), new PutObjectCommand(this.#at(name)), { expiresIn: seconds }),
     );
   }
   stat(name: string): Promise<ObjectVersion> {
@@ -132,11 +138,24 @@ export class S3Bucket implements Bucket {
     }
   }
 
-  /** Returns the credentials of this moment, which may be those of the pod's role. */
+  /** Returns credentials for a long read. Only a role's have an expiration, and they last as long as it allows. */
   credentials(): Promise<Credentials> {
-    return this.#withCloudErrors('s3:GetObject', () => this.#client.config.credentials());
+    return this.#withCloudErrors('s3:GetObject', async () => {
+      if (this.#sessions) return this.#sessions.lasting(Infinity);
+      const { expiration: _, ...keys } = await this.#client.config.credentials();
+      return keys;
+    });
   }
 
+  #signerFor(seconds: number): S3Client {
+    const sessions = this.#sessions;
+    if (!sessions) return this.#client;
+    // With this expiration the client keeps no credentials of its own.
+    const credentials = async () => ({ ...(await sessions.lasting(seconds)), expiration: new Date() });
+    const signer = this.#signers.get(seconds) ?? clientOf(this.#location, { credentials }, false);
+    this.#signers.set(seconds, signer);
+    return signer;
+  }
   get #name(): string {
     return `bucket ${this.#location.bucket}`;
   }

@@ -7,7 +7,7 @@ import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { quoteLiteral } from '@scs/protocol/core';
 import type { BucketPlace, S3Location } from '@scs/protocol/resources';
-import { CloudError, PART_BYTES, S3Bucket, type Bucket } from '@scs/runtime/cloud';
+import { CloudError, PART_BYTES, S3Bucket, type Bucket, type Credentials } from '@scs/runtime/cloud';
 import { ImportError, LOGGED, MAX_FILE_BYTES } from '@scs/ingest';
 import { MAX_LOG_BYTES, unpackedText } from '@scs/ingest/staging';
 import { FETCHED_PREFIX } from '../../store/database/files.ts';
@@ -53,12 +53,9 @@ const download = async (
   await output.sync();
 };
 
-/**
- * Builds the statement that gives DuckDB access to S3. DuckDB gets the credentials that the Vault
- * has at this moment, so it never looks for its own.
- */
-const secretSql = async (bucket: S3Bucket, { bucket: name, region, endpoint }: S3Location): Promise<string> => {
-  const { accessKeyId, secretAccessKey, sessionToken } = await bucket.credentials();
+/** Builds the statement that gives DuckDB access to S3 with the Vault's credentials, so it never looks for its own. */
+const secretSql = (credentials: Credentials, { bucket: name, region, endpoint }: S3Location): string => {
+  const { accessKeyId, secretAccessKey, sessionToken } = credentials;
   const amazon = `s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
   const options = Object.entries({
     KEY_ID: accessKeyId,
@@ -103,7 +100,8 @@ export const bucketFiles = (bucket: Bucket, location: BucketPlace, incoming: Inc
       if ('container' in location || !(bucket instanceof S3Bucket))
         throw new ImportError('TableUnreadable', 'tables are read from s3 or the import volume, and not from azure');
       const url = `s3://${location.bucket}/${location.prefix}${path}`.replace(/\/$/, '');
-      return { url, setup: [await secretSql(bucket, location)] };
+      const credentials = await bucket.credentials();
+      return { url, setup: [secretSql(credentials, location)], sessionEnd: credentials.expiration };
     },
   };
 };

@@ -70,7 +70,7 @@ interface DeltaLog {
 /** Throws ImportError FileMissing if the folder has no commit. */
 const listLog = async (files: FileStore, folder: string): Promise<DeltaLog> => {
   const listed = await files.list(folder).catch((error: unknown) => {
-    if (error instanceof ImportError) return [];
+    if (error instanceof ImportError && error.code === 'FileMissing') return [];
     throw error;
   });
   const names = listed ?? [];

@@ -51,6 +51,9 @@ const [PROGRAM, ...ARGUMENTS] = import.meta.filename.endsWith('.ts')
   ? [join(import.meta.dirname, 'engine-main.ts')]
   : [import.meta.filename, 'engine'];
 
+/** DuckDB begins each message with its kind, as in `IO Error`. Unlike the rest, that quotes no row. */
+export const errorKindIn = (message: string): string => /^[A-Z][A-Za-z ]{1,24} Error/.exec(message)?.[0] ?? 'no code';
+
 /** The temporary files of one engine. */
 interface EngineFiles {
   /** The Parquet file that the engine writes. */
@@ -176,7 +179,10 @@ const runEngine = async <T>(
   const watchdog = watch(reading, files.copy, say, AbortSignal.any([reading.signal, finished.signal]));
   const failed = Promise.race([watchdog, exited]).then((): never => {
     reading.signal.throwIfAborted();
-    throw new ImportError('SourceUnavailable', 'the process that copies it has ended; it may lack memory');
+    // The kernel ends a process with this signal when memory runs out.
+    const advice = child.signalCode === 'SIGKILL' ? '; it may lack memory' : '';
+    const cause = child.signalCode ?? `code ${child.exitCode}`;
+    throw new ImportError('SourceUnavailable', `the process that copies it has ended (${cause})${advice}`);
   });
   // The rejection must not count as unhandled while no statement waits for it.
   failed.catch(() => undefined);

@@ -26,7 +26,13 @@ export interface FileStore {
     use: (path: FilePlace) => Promise<T>,
   ) => Promise<T>;
   /** Returns DuckDB's name for a folder, and the statements that let it read there. */
-  readonly forEngine: (folder: string) => Promise<{ readonly url: string; readonly setup: readonly string[] }>;
+  readonly forEngine: (folder: string) => Promise<EngineAccess>;
+}
+interface EngineAccess {
+  readonly url: string;
+  readonly setup: readonly string[];
+  /** The time at which the role's credentials in `setup` expire. */
+  readonly sessionEnd?: Date | undefined;
 }
 
 export const folderOf = ({ path = '' }: Pick<Source, 'path'>): string => path.replace(/\/?$/, '/');

@@ -4,7 +4,7 @@ import https from 'node:https';
 import * as z from 'zod';
 import type { IcebergCatalog } from '@scs/protocol/resources';
 import { ImportError } from '@scs/ingest';
-import { agentProxy, httpRequest } from '@scs/runtime';
+import { agentProxy, errorCode, httpRequest } from '@scs/runtime';
 import { MAX_LOG_BYTES } from '@scs/ingest/staging';
 import { secretEntry, type Reading } from './reader.ts';
 
@@ -22,6 +22,8 @@ const adviceFor = (status: number, code: string | undefined): string => {
     ? 'look at the credentials in catalog.secret, and their rights'
     : 'look at url, warehouse, table and headers of catalog';
 };
+
+const UNKNOWN_AUTHORITY = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/;
 
 const refused = (why: string): ImportError => new ImportError('CatalogRefused', why);
 
@@ -86,10 +88,11 @@ const ask = async <T>(
   const abortSignal = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
   const headers = { ...manifestHeaders(catalog), ...request.headers };
   const options = { method: body === undefined ? 'GET' : 'POST', headers, signal: abortSignal, ...(ca && { ca }) };
-  const { status, text } = await send(url, options, body).catch((error: NodeJS.ErrnoException) => {
-    throw /CERT|SIGNATURE/.test(error.code ?? '')
-      ? refused(`the certificate of ${server} is not trusted; put its authority into catalog.secret as ca.crt`)
-      : new ImportError('SourceUnavailable', `${server} does not answer`);
+  const { status, text } = await send(url, options, body).catch((error: unknown) => {
+    const code = errorCode(error);
+    if (!/CERT|SIGNATURE/.test(code)) throw new ImportError('SourceUnavailable', `${server} does not answer (${code})`);
+    const advice = UNKNOWN_AUTHORITY.test(code) ? '; put its authority into catalog.secret as ca.crt' : '';
+    throw refused(`the certificate of ${server} is not trusted (${code})${advice}`);
   });
   if (status >= 500 || status === 429) throw new ImportError('SourceUnavailable', `${server} answers ${status}`);
   if (status >= 300) {

@@ -49,7 +49,7 @@ export interface IcebergVersions extends MetadataFiles {
 /** Lists the numbered metadata files in a folder, and the `chosen` one whatever its name. */
 const listMetadata = async (files: FileStore, folder: string, chosen: string | undefined): Promise<MetadataFiles> => {
   const listed = await files.list(folder).catch((error: unknown) => {
-    if (error instanceof ImportError) return [];
+    if (error instanceof ImportError && error.code === 'FileMissing') return [];
     throw error;
   });
   return {

@@ -9,6 +9,7 @@ import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { sourceNameOf, tableReadName } from '../delivery/delivery.ts';
 import { withCopy, type Engine, type EngineOptions } from './engine.ts';
 import type { FileStore } from './file-store.ts';
+import { explainLake } from './lake-errors.ts';
 import { positionAt } from './marks.ts';
 import { fileStoreOf } from './open-files.ts';
 import { usesOf } from './read-columns.ts';
@@ -57,30 +58,6 @@ export interface LakeTable {
 }
 /** The name of the column in which the engine says from which file a row is. */
 export const FILE_COLUMN = 'source/file';
-
-const NETWORK_FAILURE = /Could not (establish|connect|resolve)|Connection error|timed? ?out|\b50[0-4]\b|error sending/i;
-/** Finds the name in a message such as `features: [Unknown("name")]`. */
-const FEATURE_NAME = /[Ff]eatures?:? \W{0,2}(?:Unknown\(")?([\w-]{1,40})['"]/;
-
-const whyUnreadable = (message: string): string => {
-  if (/Permission Error/.test(message)) return "it refers to files outside of its folder, which a Vault doesn't read";
-  if (/\b40[13]\b|AccessDenied|Forbidden/.test(message))
-    return 'the credentials lack the permission s3:GetObject on its files';
-  if (/\b404\b|No such file|not found|No files found/i.test(message))
-    return 'a file of this version is gone; it may have been cleaned up';
-  if (/unsupported|not implemented|not supported|unknown feature/i.test(message)) {
-    const feature = FEATURE_NAME.exec(message)?.[1];
-    if (feature) return `it uses the feature ${feature}, which DuckDB 1.5.5 can't read`;
-    return "it uses a feature that DuckDB 1.5.5 can't read";
-  }
-  return 'its log or one of its files is damaged';
-};
-
-/** Turns a message of DuckDB, which may quote rows, into a safe error. */
-const explain = (message: string): ImportError => {
-  if (NETWORK_FAILURE.test(message)) return new ImportError('SourceUnavailable', 'its bucket does not answer');
-  return new ImportError('TableUnreadable', `the table can't be read: ${whyUnreadable(message)}`);
-};
 
 /**
  * Builds the list of columns to copy. Those that the mapping does not read keep their names and
@@ -159,12 +136,12 @@ const readTable = async (find: TableFinder, reading: Reading, say: Progress): Pr
     return { isPartial: !before.isWhole };
   }
 
-  const { url, setup } = await files.forEngine(folder);
+  const { url, setup, sessionEnd } = await files.forEngine(folder);
   const options: EngineOptions = {
     extensions: table.extensions,
     setup,
     folders: withHadoopAliases(url),
-    explain,
+    explain: (message) => explainLake(message, sessionEnd),
   };
   const copy = async (engine: Engine): Promise<Copied> =>
     copyRows(reading, engine, await table.open(engine, url), before);

@@ -4,6 +4,7 @@
  */
 import type { PostgresSource } from '@scs/protocol/resources';
 import { ImportError } from '@scs/ingest';
+import { errorKindIn } from './engine.ts';
 
 /** Captures the messages that quote only the query: a wrong name, a missing right, bad syntax. */
 const ABOUT_THE_QUERY =
@@ -11,6 +12,9 @@ const ABOUT_THE_QUERY =
 const ROW_SECURITY_TABLE = /would be affected by row-level security policy for table "([^\n]{1,63})"/;
 const CONNECTION_LOST =
   /terminating connection|server closed|no connection|could not (receive|send)|SSL (SYSCALL|error|connection has been closed)|connection (not open|reset)/;
+/** Captures the words of libpq and the server for a connection that may work later. */
+const AWAY =
+  /could not translate host name|Connection refused|timeout expired|Connection timed out|No route to host|the database system is [a-z ]{1,40}/;
 /** In every language, two spaces follow the severity of the server's messages. */
 const FROM_THE_SERVER = /\S: {2}\S/;
 
@@ -45,8 +49,11 @@ const whyRefused = (source: PostgresSource, message: string): string | undefined
 const connectionError = (source: PostgresSource, message: string): ImportError => {
   const refusal = whyRefused(source, message);
   if (refusal !== undefined) return new ImportError('DatabaseRefused', refusal);
-  const why = /too many|remaining connection slots/.test(message) ? 'has no connection free' : 'does not answer';
-  return new ImportError('SourceUnavailable', `${serverOf(source)} ${why}`);
+  const unavailable = (why: string): ImportError => new ImportError('SourceUnavailable', `${serverOf(source)} ${why}`);
+  if (/too many|remaining connection slots/.test(message)) return unavailable('has no connection free');
+  const words = AWAY.exec(message)?.[0];
+  if (words !== undefined) return unavailable(`does not answer (${words})`);
+  return unavailable(message.includes('FATAL:') ? 'refuses the connection; its log says why' : 'does not answer');
 };
 
 const queryError = (source: PostgresSource, message: string): ImportError => {
@@ -63,14 +70,17 @@ const queryError = (source: PostgresSource, message: string): ImportError => {
       'QueryFailed',
       `${server} is a standby, and cancelled the query to go on with its replay; set hot_standby_feedback = on there, or raise max_standby_streaming_delay`,
     );
-  if (/canceling statement/.test(message))
+  const cancelledBy = /canceling statement due to ([a-z ]{1,30})/.exec(message)?.[1];
+  if (cancelledBy === 'statement timeout')
     return new ImportError('QueryFailed', `${server} cancelled the query; look at the role's statement_timeout`);
+  if (cancelledBy !== undefined)
+    return new ImportError('QueryFailed', `${server} cancelled the query (${cancelledBy})`);
   if (CONNECTION_LOST.test(message)) return new ImportError('SourceUnavailable', `${server} went away during the read`);
   if (FROM_THE_SERVER.test(message))
     return new ImportError('QueryFailed', `the query failed; the log of ${server} says why`);
   return new ImportError(
     'QueryFailed',
-    "the query ran, but the Vault can't read one of its values; cast the mapped columns of unusual types to text",
+    `the copy failed (${errorKindIn(message)}); if a mapped column has an unusual type, cast it to text`,
   );
 };
 
