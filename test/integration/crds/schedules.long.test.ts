@@ -52,10 +52,10 @@ const aSchedule = fc
   )
   .map((fields) => fields.join(' '));
 const CHOSEN = [
-  ...['0/15 * * * *', '0 2/6 * * *', '0 6 1 1/3 *', '0 6 */1 * 1', '0 6 1 * */1', '0 6 * * SUN-SUN', '0 6 */2 * 1'],
-  ...['0 0 29 2 *', '0 0 30 2 *', '0 0 31 4,jun *', '0 0 31 4-6 *', '0 0 30 2 */2', '0 0 30,31 2-2 1,?', '0  6 * * 7'],
-  ...['@hourly', '@daily', '@midnight', '@weekly', '@monthly', '@yearly', '@annually', '@DAILY', '0 6 * * ſun'],
-];
+  ['0/15 * * * *', '0 2/6 * * *', '0 6 1 1/3 *', '0 6 */1 * 1', '0 6 1 * */1', '0 6 * * SUN-SUN', '0 6 */2 * 1'],
+  ['0 0 29 2 *', '0 0 30 2 *', '0 0 31 4,jun *', '0 0 31 4-6 *', '0 0 30 2 */2', '0 0 30,31 2-2 1,?', '0  6 * * 7'],
+  ['@hourly', '@daily', '@midnight', '@weekly', '@monthly', '@yearly', '@annually', '@DAILY', '0 6 * * ſun'],
+].flat();
 /** These zones have no summer time, in which SCS differs from a CronJob on purpose. */
 const ZONES = ['UTC', 'Asia/Kathmandu', 'Pacific/Kiritimati', 'America/Panama'];
 const timings: readonly Timing[] = [

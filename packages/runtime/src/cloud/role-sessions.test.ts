@@ -1,5 +1,5 @@
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -13,7 +13,7 @@ const MINUTE_MS = 60_000;
 const underRole = async (mostHours: number) => {
   vi.useFakeTimers({ toFake: ['Date'] });
   const sts = { requests: 0, isRefusing: false };
-  const server = createServer(async (request, reply) => {
+  const answer = async (request: IncomingMessage, reply: ServerResponse): Promise<void> => {
     const seconds = Number(new URLSearchParams(await text(request)).get('DurationSeconds') ?? 3600);
     sts.requests++;
     if (sts.isRefusing || seconds > mostHours * 3600)
@@ -25,7 +25,8 @@ const underRole = async (mostHours: number) => {
     const session = `<Credentials>${keys}<SessionToken>${until}</SessionToken><Expiration>${until}</Expiration></Credentials>`;
     const result = `<AssumeRoleWithWebIdentityResult>${session}</AssumeRoleWithWebIdentityResult>`;
     reply.end(`<AssumeRoleWithWebIdentityResponse>${result}</AssumeRoleWithWebIdentityResponse>`);
-  });
+  };
+  const server = createServer((request, reply) => void answer(request, reply));
   const endpoint = `http://127.0.0.1:${await listen(server, { host: '127.0.0.1', port: 0 })}`;
   const folder = mkdtempDisposableSync(join(tmpdir(), 'scs-role-'));
   onTestFinished(async () => {
