@@ -7,6 +7,7 @@ import type { PostgresSource } from '@scs/protocol/resources';
 import { azureError } from '../../azure/errors.ts';
 import { explainLake } from './lake-errors.ts';
 import { explainPostgres } from './postgres-errors.ts';
+import { secretEntry, type SourceLocations } from './reader.ts';
 import { volumeFiles } from './volume.ts';
 
 /** Root may read everything, so a test that runs as root acts as another user meanwhile. */
@@ -45,6 +46,14 @@ test('a volume says what it may not read, until that is readable, and shows the 
   await expect(files.stat('loop')).rejects.toThrow('(ELOOP)');
   await expect(files.stat('away')).rejects.toThrow('leads out of the import volume');
   await expect(files.stat('absent')).rejects.toMatchObject({ code: 'FileMissing' });
+});
+
+test("a Secret's entry that can't be read does not count as absent", async () => {
+  await using secrets = await mkdtempDisposable(join(tmpdir(), 'scs-secrets-'));
+  await mkdir(join(secrets.path, 'reader.password'));
+  const entry = (name: string) => secretEntry({ secrets: secrets.path } as SourceLocations, 'reader', name);
+  expect(await entry('token')).toBeUndefined();
+  await expect(entry('password')).rejects.toThrow('(EISDIR)');
 });
 
 const GET = "HTTP Error: HTTP GET error reading 'https://s3/t/1.parquet' in region 'us-east-1'";

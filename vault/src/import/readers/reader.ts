@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { BucketPlace, Source } from '@scs/protocol/resources';
 import { ImportError } from '@scs/ingest';
+import { errorCode } from '@scs/runtime';
 import type { Bucket } from '@scs/runtime/cloud';
 import type { ImportFile } from '@scs/ingest/staging';
 import type { VaultStore } from '../../store/vault-store.ts';
@@ -77,7 +78,11 @@ export const secretPath = ({ secrets = '/' }: SourceLocations, secret: string, e
 export const secretEntry = (places: SourceLocations, secret: string, entry: string): Promise<string | undefined> =>
   readFile(secretPath(places, secret, entry), 'utf8').then(
     (text) => text.replace(/\r?\n$/, ''),
-    () => undefined,
+    (error: unknown) => {
+      const code = errorCode(error);
+      if (code === 'ENOENT') return undefined;
+      throw new ImportError('SourceUnavailable', `entry ${entry} of Secret ${secret} can't be read (${code})`);
+    },
   );
 
 export const digestOf = (value: unknown): string => createHash('sha256').update(JSON.stringify(value)).digest('hex');
