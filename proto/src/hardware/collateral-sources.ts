@@ -26,7 +26,7 @@ export interface CollateralSource {
   readonly file: string;
   readonly service: keyof typeof ORIGINS;
   readonly path: string;
-  /** The path to ask if the service does not have the first. Intel answers 410 for an evaluation older than its default. */
+  /** The path to ask if the service lacks the first, as Intel does for a withdrawn evaluation. */
   readonly fallback?: string;
   /** A document expires, and is fetched again. A certificate is fetched once. */
   readonly kind: 'document' | 'certificate' | 'vcek';

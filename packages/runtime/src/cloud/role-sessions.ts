@@ -43,7 +43,7 @@ export class RoleSessions {
   async #open(): Promise<Credentials> {
     for (let index = this.#longest; ; index++) {
       const durationSeconds = SESSION_SECONDS[index];
-      const settings = { parentClientConfig: this.#clientConfig, ...(durationSeconds && { durationSeconds }) };
+      const settings = { parentClientConfig: { ...this.#clientConfig }, ...(durationSeconds && { durationSeconds }) };
       try {
         const credentials = await defaultProvider(settings)();
         this.#longest = index;
