@@ -54,8 +54,13 @@ const FORMS = [
   // 20240331
   dateForm(WEIGHT.digitsOnly, String.raw`\b(?<year>20[0-4]\d)(?<month>\d\d)(?<day>\d\d)\b`),
 ];
+/** OCR may lose the space between a date and its time. */
+const WHOLE_DATE = String.raw`20\d\d[-/.]\d\d[-/.]\d\d|\d[-/.]\d\d?[-/.]20\d\d`;
 /** Matches 14:05, 14:05:59 or 2:05 pm. It captures the hour, the minute, and the a or p. */
-const TIME = /(?<![\d:])([01]?\d|2[0-3]):([0-5]\d)(?::[0-5]\d)?(?!\d) *(?:([ap])\.?m?\b)?/i;
+const TIME = new RegExp(
+  String.raw`(?:(?<![\d:])|(?<=${WHOLE_DATE}))([01]?\d|2[0-3]):([0-5]\d)(?::[0-5]\d)?(?!\d) *(?:([ap])\.?m?\b)?`,
+  'i',
+);
 const DATE_LABEL = /\bdat[eau]|tarikh|tanggal|fecha|日期/;
 /** Words that mark a date as not that of the purchase, such as an expiry or a due date. */
 const ANOTHER_DAY = new RegExp(
@@ -171,10 +176,11 @@ const disputes = (rival: Candidate, winner: Candidate): boolean => {
   return daysLater !== 0 && rival.rowIndex !== winner.rowIndex && rival.score >= winner.score - CLOSE_SCORE;
 };
 
-/** Looks in the date's row, then below and above it, and then in all rows. */
+/** Looks in the date's row, then below and above it. Any other time may be the shop's opening hours. */
 const timeNear = (rows: readonly TextRow[], date: Candidate | undefined): ReadField<string> | undefined => {
   const near = date ? [rows[date.rowIndex], rows[date.rowIndex + 1], rows[date.rowIndex - 1]] : [];
-  return [...near, ...rows].map((row) => row && timeIn(row)).find(Boolean);
+  const far = rows.map((row) => ({ ...row, confidence: row.confidence * CERTAINTY.doubtful }));
+  return [...near, ...far].map((row) => row && timeIn(row)).find(Boolean);
 };
 
 /**

@@ -59,6 +59,16 @@ test.each<[string, string | undefined, boolean]>([
   expect([date?.value, (date?.confidence ?? 0) >= RELIABLE_CONFIDENCE]).toEqual([value, sure]);
 });
 
+test.each<[string, string, boolean]>([
+  ['2027-01-0409:12', '09:12', true],
+  ['04/23/202614:05', '14:05', true],
+  ['2027-01-04|2:05 pm', '14:05', true],
+  ['Open from 8:00|Till 3|Order 7|2027-01-04', '08:00', false],
+])('the time of %s', (text, value, sure) => {
+  const { time } = receipt(`${text}|Tea 4.00|Total 4.00`);
+  expect([time?.value, (time?.confidence ?? 0) >= RELIABLE_CONFIDENCE]).toEqual([value, sure]);
+});
+
 test('items are sure only if they add up, and may be called like a sum', () => {
   const items = 'Tea 4.00|Brite Total 3.00|Jam 2.00';
   expect(receipt(`${items}|Total 9.00`).items.map(({ confidence }) => confidence >= RELIABLE_CONFIDENCE)).toEqual([
