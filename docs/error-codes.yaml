@@ -2012,6 +2012,9 @@ topics:
       KeyTaken:
         cause: The key belongs to somebody already.
         fix: Make another.
+      LastKey:
+        cause: A person who signed in by a key tried to remove her last one.
+        fix: Add another key first, or sign in at the issuer.
       TooManyKeys:
         cause: The subject has the most keys allowed.
         fix: Remove one first.
@@ -2078,8 +2081,9 @@ topics:
         cause: Receipts are read only with the person's consent.
         fix: Grant the usage `personal`.
       ReceiptKnown:
-        cause: A receipt with this date, time and total is kept already.
-        fix: Remove one of the two.
+        cause: The person has kept a receipt that [may show the same purchase](guides/receipts.md#one-purchase-counts-once).
+        fix: |-
+          Ask her. Remove the new one, or send it again with `isAnotherPurchase: true`.
       TooManyDocuments:
         cause: No more documents of this person fit.
         fix: Remove old ones.

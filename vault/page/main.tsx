@@ -4,7 +4,7 @@
  */
 import { render } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { followHistory, turnTo } from './navigation.ts';
+import { followHistory, mayLeave, turnTo } from './navigation.ts';
 import { Button, Screen } from './parts.tsx';
 import { WalletAlone } from './rewards/rewards.tsx';
 import { endLogin } from './session/login.ts';
@@ -26,10 +26,11 @@ const Page = ({ session }: { session: Session }) => {
       if (token) session.become({ token, role: 'subject', isByKey: false });
     }).then(() => setStarting(false));
   }, []);
-  const signOut = () => {
-    session.become(undefined);
+  const signOut = async () => {
+    if (!mayLeave()) return undefined;
+    const ending = session.signOut();
     turnTo('home');
-    return signIn.signedOut;
+    return (await ending) ? signIn.signedOut : signIn.signedOutHere;
   };
   return (
     <>

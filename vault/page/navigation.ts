@@ -3,6 +3,7 @@
  * above it, and adds an entry to the history for as long as it is open.
  */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { common } from './texts.ts';
 
 export type Tab = 'home' | 'privacy';
 const ADDRESSES = { home: '/', privacy: '/#privacy' };
@@ -11,8 +12,11 @@ const LAYER = 'layer';
 const tabInAddress = (): Tab => (location.hash === '#privacy' ? 'privacy' : 'home');
 let tab = tabInAddress();
 let onTab: ((tab: Tab) => void) | undefined;
-/** The functions that close the open layers, the topmost last. */
-let layers: (() => void)[] = [];
+/** Closes a layer, or returns false to keep it open. */
+type Close = () => boolean | void;
+/** The open layers, the topmost last. */
+let layers: Close[] = [];
+let hasUnsavedWork = false;
 /** `history.back()` takes effect later, and would undo an entry that is added meanwhile. */
 let isGoingBack = false;
 
@@ -39,8 +43,12 @@ export const followHistory = (): void => {
   addEventListener('popstate', () => {
     const isByPerson = !isGoingBack;
     isGoingBack = false;
-    if (isByPerson) layers.pop()?.();
+    const top = isByPerson ? layers.pop() : undefined;
+    if (top?.() === false) layers.push(top);
     turnTo(isByPerson ? tabInAddress() : tab);
+  });
+  addEventListener('beforeunload', (event) => {
+    if (hasUnsavedWork) event.preventDefault();
   });
   // A reload has closed any layer.
   updateHistory();
@@ -53,7 +61,7 @@ export const useTab = (): Tab => {
 };
 
 /** Back calls `close` for as long as the component is shown. */
-export const useLayer = (close: () => void): void => {
+export const useLayer = (close: Close): void => {
   const latest = useRef(close);
   latest.current = close;
   useLayoutEffect(() => {
@@ -66,3 +74,12 @@ export const useLayer = (close: () => void): void => {
     };
   }, []);
 };
+
+/** While this is set, the page and the browser ask before she leaves the component. */
+export const useUnsavedWork = (isUnsaved: boolean): void =>
+  useLayoutEffect(() => {
+    hasUnsavedWork = isUnsaved;
+    return () => void (hasUnsavedWork = false);
+  }, [isUnsaved]);
+
+export const mayLeave = (): boolean => !hasUnsavedWork || confirm(common.confirmLeaving);

@@ -13,7 +13,9 @@ const readingMs = (text: string): number => 2000 + 50 * text.length;
 const listeners = new Set<(message: Message) => void>();
 const show = (message: Message): void => listeners.forEach((listener) => listener(message));
 export const say = (text: string): void => show({ text });
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : common.failed);
+/** The page throws only plain Errors. Any other kind has the browser's words. */
+export const messageOf = (error: unknown): string =>
+  error instanceof Error && error.name === 'Error' ? error.message : common.failed;
 
 /** An action may return the sentence that reports its success. */
 export type Outcome = Promise<string | void> | string | void;

@@ -1,12 +1,13 @@
 /**
- * Every text of the page. The Vault itself supplies its refusals, the policy's sentences, and the
- * notices that it records with grants.
+ * The texts of the page, apart from `session/refusals.ts`. The Vault itself supplies the policy's
+ * sentences, and the notices that it records with grants.
  */
 import {
   addressText,
   counted,
   dayText,
   exactSymText,
+  listText,
   moneyText,
   nameText,
   symText,
@@ -32,6 +33,7 @@ export const common = {
   cancel: 'Cancel',
   back: 'Back',
   remove: 'Remove',
+  confirmLeaving: 'Leave without storing your changes?',
   tryAgain: 'Try again',
   unreachable: 'There is no connection. Try again.',
   failed: 'Something went wrong. Try again later.',
@@ -73,6 +75,8 @@ export const signIn = {
   expired: 'Your sign-in has ended. Please sign in again.',
   signOut: 'Sign out',
   signedOut: 'You are signed out.',
+  signedOutHere:
+    'This device has forgotten your sign-in. The company could not be told, so it ends there within a day.',
 };
 
 export const keys = {
@@ -86,6 +90,7 @@ export const keys = {
   title: 'Keys that sign you in',
   since: (time: string) => `since ${timeText(time)}`,
   remove: (publicKey: string) => `Remove key ${publicKey.slice(0, 8)}`,
+  confirmRemoval: 'Remove this key? It will no longer sign you in, so be sure that you have another way.',
   removed: 'The key was removed.',
   add: 'Add a key file',
   added: 'The key was added.',
@@ -141,6 +146,14 @@ export const receipts = {
   stored: (reward: string) => `The receipt is stored. ${reward}`,
   storedBefore: 'You have stored this receipt before.',
   unchecked: 'Waits for you to check it',
+  hasTwin: 'Looks like one that you have stored',
+  twinQuestion: 'Is it the same purchase?',
+  twinChoices: (hasRewards: boolean) =>
+    `If it is, this copy is removed. If not, both are stored${hasRewards ? ', but only one earns a reward' : ''}.`,
+  same: 'The same one',
+  another: 'Another purchase',
+  storedOnce: 'This copy was removed. The purchase stays stored once.',
+  confirmReplacing: 'You have changed this receipt on another device. Replace those changes?',
   document: 'No receipt; kept as a document',
   earned: (amount: Integer, isSure: boolean) => `${isSure ? 'Earned' : 'Worth up to'} ${symText(amount)}`,
   exactReward: (amount: Integer) => `Its reward is ${exactSymText(amount)}.`,
@@ -167,9 +180,12 @@ export const form = {
   newLine: 'New line',
   addLine: 'Add a line',
   removeLine: 'Remove this line',
-  addsUp: 'The lines add up to the total.',
+  storedAs: (typed: string, stored: string) => `${typed} as “${stored}”`,
+  renamed: (changes: readonly string[]) => `Common names are stored: ${listText(changes)}.`,
   differs: (sum: number, total: number) =>
-    `The lines add up to ${moneyText(sum)}, and the total is ${moneyText(total)}. What is stored adds up to the total.`,
+    `The lines add up to ${moneyText(sum)}, and the total is ${moneyText(total)}.`,
+  spread: 'The difference is spread over their prices.',
+  rest: (cents: number) => `The other ${moneyText(cents)} is stored as a line without a name.`,
   lines: (count: number, doubtful: number) =>
     counted(count, 'line') + (doubtful > 0 ? `, ${doubtful} hard to read` : ''),
   edit: 'Edit',
@@ -245,6 +261,7 @@ export const wallet = {
   ready: 'Your wallet is ready.',
   backupWhy: 'If you lose your passkey, only a key file opens your wallet.',
   backup: 'Save my key file',
+  changed: 'Your wallet was changed on another device. Save the key file of the one that is shown now.',
   saved: 'Your key file was downloaded. Keep it safe: anybody who has it can spend your SYM.',
   trust: (company: string) =>
     `Your key stays on your device. But ${company} runs this page and could take it, so send larger amounts to a wallet of your own.`,
@@ -274,6 +291,9 @@ export const change = {
   notYou: 'Was it not you? Cancel it, and secure your sign-in. Your present wallet then gets all that is due.',
   cancel: 'Cancel the change',
   cancelled: 'The change was cancelled.',
+  noneWaits: 'No change of wallet is waiting. Check which wallet is yours now.',
+  backupWaiting: 'Save the new wallet’s key file',
+  backupFormer: 'Save this wallet’s key file',
   others: 'Your other wallets',
   state: (state: string, since: string | undefined) =>
     `${state === 'former' ? 'Replaced' : 'A change to it was cancelled'}${since ? ` on ${timeText(since)}` : ''}.`,
@@ -323,12 +343,12 @@ export const uses = {
   joinedWith: (partners: string) => `joined with ${partners}`,
   matching: 'Matching',
   join: (name: string, partners: string) =>
-    `Your ${identifier(name)} was compared with those at ${partners}. This Vault is not told whether it matched.`,
+    `Your ${identifier(name)} was compared with those at ${partners}. The company is not told whether it matched.`,
   share: 'Part of your privacy budget',
   account: 'Their account',
-  task: 'Task',
+  task: 'Number of the question',
   detailsAbout: 'Privacy budgets, rules, history and keys',
-  keptIn: (company: string, vault: string) => `${company} keeps your data in the Vault ${vault}.`,
+  keptIn: (company: string, vault: string) => `${company} keeps your data in its store “${vault}”.`,
   budgets: 'Privacy budgets',
   budgetsAbout:
     'Each question may learn a little. When a budget is used up, no further question may use your data until the next period.',
@@ -347,7 +367,7 @@ export const uses = {
     'wallet change requested': 'asked to change your wallet',
     'wallet change cancelled': 'cancelled a change of wallet',
     'sign-in changed': 'changed how people sign in',
-    'auditors changed': 'changed who audits this Vault',
+    'auditors changed': 'changed who audits this service',
   }),
 };
 
@@ -370,6 +390,8 @@ export const erasure = {
   unknown:
     'Your rewards can’t be checked just now. You keep them only if you have a wallet, and its passkey or key file.',
   uncounted: 'Rewards that are not counted yet are lost.',
+  onReturn: (hasRewards: boolean) =>
+    `If you come back, your privacy budgets stay as used as they are${hasRewards ? ', and earlier purchases earn nothing' : ''}.`,
   prompt: 'Type “erase” to go on',
   /** Phones capitalise a word, and add a space. */
   pattern: String.raw`\s*([Ee]rase|ERASE)\s*`,

@@ -61,6 +61,7 @@ const GOODS =
 export const aMadeUpReceipt = (
   seed: number,
   count?: number,
+  date?: string,
 ): { readonly rows: readonly PrintedRow[]; readonly truth: Truth } => {
   const random = randomOf(`receipt ${seed}`);
   const upTo = (most: number): number => 1 + Math.floor(random() * most);
@@ -94,7 +95,8 @@ export const aMadeUpReceipt = (
   const total = taxed === 'added' ? net + tax : net;
   const cash = Math.ceil(total / (1000 * coin)) * 1000 * coin;
   const merchant = pick(SHOPS);
-  const day = new Date(Date.UTC(2026, 0, upTo(300)));
+  const anyDay = Date.UTC(2026, 0, upTo(300));
+  const day = new Date(date ?? anyDay);
   const dateStyle = pick(['short', 'short', 'medium', 'long'] as const);
   const when: PrintedRow = [
     day.toLocaleDateString(locale, { dateStyle, timeZone: 'UTC' }),

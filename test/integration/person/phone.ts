@@ -60,22 +60,38 @@ export const gestures = (page: Page) => {
   };
 };
 
+const addAuthenticator = async (page: Page, hasPrf: boolean): Promise<void> => {
+  const devtools = await page.context().newCDPSession(page);
+  await devtools.send('WebAuthn.enable');
+  await devtools.send('WebAuthn.addVirtualAuthenticator', {
+    options: {
+      protocol: 'ctap2',
+      transport: 'internal',
+      hasResidentKey: true,
+      hasUserVerification: true,
+      isUserVerified: true,
+      hasPrf,
+    },
+  });
+};
+
 interface Scenario {
   readonly genesis: Genesis;
   readonly read: (picture: Uint8Array) => ReceiptReading;
   readonly hasPrf: boolean;
   readonly sponsor?: SponsorClient;
+  readonly subjectKeys?: boolean;
 }
 /** The issuer signs this person in, whom the Vault has never seen. */
 export const NEWCOMER = 'web:ann';
 
 /** Opens the first screen of a Vault that reads receipts. Only the reading is canned. */
-export const onAPhone = async (browser: Browser, { genesis, read, hasPrf, sponsor }: Scenario) => {
+export const onAPhone = async (browser: Browser, { genesis, read, hasPrf, sponsor, subjectKeys = false }: Scenario) => {
   const issuer = await openIssuer(tls);
   const { origin, jwks } = issuer;
   const login = { clientId: PUBLIC_CLIENT, authorizationEndpoint: `${origin}/auth`, tokenEndpoint: `${origin}/token` };
   const oidc = { issuer: origin, audience: PUBLIC_CLIENT, jwks, login, subjectPrefix: 'web:' };
-  const vault = await aReadingVault(genesis, { rights: { tlsSecret: 'cert', oidc } });
+  const vault = await aReadingVault(genesis, { rights: { tlsSecret: 'cert', oidc, subjectKeys } });
   const { folder, store, manifest, receipts, world } = vault;
   await aCannedReader(vault, read);
   await writeFile(join(folder, 'tls.crt'), tls.certificate);
@@ -97,28 +113,22 @@ export const onAPhone = async (browser: Browser, { genesis, read, hasPrf, sponso
   const address = `https://localhost:${server.port}/`;
   issuer.register(address);
 
-  const page = await browser.newPage({ ignoreHTTPSErrors: true, viewport: PHONE, hasTouch: true, isMobile: true });
-  onTestFinished(async () => void (await Promise.all([page.close(), server.close(), issuer.close()])));
+  onTestFinished(async () => void (await Promise.all([server.close(), issuer.close()])));
   const errors: string[] = [];
-  page.on('pageerror', ({ message }) => void errors.push(message));
-  const devtools = await page.context().newCDPSession(page);
-  await devtools.send('WebAuthn.enable');
-  await devtools.send('WebAuthn.addVirtualAuthenticator', {
-    options: {
-      protocol: 'ctap2',
-      transport: 'internal',
-      hasResidentKey: true,
-      hasUserVerification: true,
-      isUserVerified: true,
-      hasPrf,
-    },
-  });
-  const photo = Buffer.from(await page.evaluate<string>(DRAW_RECEIPT), 'base64');
-  await page.goto(address);
+  /** Each phone has its own storage and its own passkeys. */
+  const openPhone = async () => {
+    const page = await browser.newPage({ ignoreHTTPSErrors: true, viewport: PHONE, hasTouch: true, isMobile: true });
+    onTestFinished(() => page.close());
+    page.on('pageerror', ({ message }) => void errors.push(message));
+    await addAuthenticator(page, hasPrf);
+    await page.goto(address);
+    return { ...gestures(page), page };
+  };
+  const phone = await openPhone();
+  const photo = Buffer.from(await phone.page.evaluate<string>(DRAW_RECEIPT), 'base64');
 
   /** Scores the receipts, closes the epoch, and returns the root that the masters then decide. */
   const payOut = async (): Promise<Uint8Array> => {
-    vault.clock.now += 86_400_000;
     await receipts.sendDueBatches();
     world.leaveOver(10_000n);
     world.mint(1n);
@@ -127,5 +137,5 @@ export const onAPhone = async (browser: Browser, { genesis, read, hasPrf, sponso
     await dividends.runOnce();
     return world.state.map.get(dividendKey(1n))!;
   };
-  return { ...vault, ...gestures(page), page, photo, errors, payOut };
+  return { ...vault, ...phone, port: server.port, openPhone, photo, errors, payOut };
 };

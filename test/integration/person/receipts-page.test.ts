@@ -99,7 +99,7 @@ test('T1, K4, K6: from a first sign-in to SYM in an account that never had APT',
   await look('05-receipt');
   await page.getByLabel('Total').fill('10,55');
   await page.getByLabel('Price of all').last().fill('4.05');
-  await shows(/The lines add up to the total/);
+  await shows(/^(?!.*The lines add up).*ICED LATTE L as “latte”/s);
   await press('Store');
   await says('The receipt is stored.');
   expect(new Set((await phone.recordsOf(NEWCOMER)).map((record) => record['receipt.cents']))).toEqual(
@@ -188,7 +188,7 @@ if (LONG_RUN) {
     await says('Your wallet is ready.');
     await page.locator('.status').waitFor({ state: 'detached' });
     await phone.choose('Take a picture', phone.photo);
-    await shows(/^Is this right.*Total\s+10.50\s+2 lines\s+Store/s);
+    await shows(/^Is this right.*Total\s+10.50\s+2 lines\s+Common names.*“Luckin Coffee”.*“latte”\.\s+Store/s);
     await phone.look('14-read-well');
     expect(await page.evaluate<number>('document.documentElement.scrollHeight')).toBe(PHONE.height);
     await press('Edit');
@@ -249,6 +249,26 @@ if (LONG_RUN) {
     await press('Use my passkey');
     await says('Collected.');
     expect([await chain.symOf(former!.address), phone.errors]).toEqual([5000n, []]);
+  });
+
+  test('K6: a second phone says that the amount has changed since it showed it', again, async () => {
+    const genesis = aReadingGenesis();
+    const { chain, sponsor } = await aSponsoredChain(genesis);
+    const first = await onAPhone(browser, { genesis, read: () => aReceipt(), sponsor, hasPrf: true });
+    await join(first);
+    const keyFile = await readFile(await first.download('Save my key file'));
+    await storeReceipt(first);
+    await chain.publish(1n, await first.payOut());
+    const second = await first.openPhone();
+    await second.press('Sign in');
+    await first.page.reload();
+    for (const phone of [first, second]) await phone.press('Collect');
+    await first.press('Use my passkey');
+    await first.says('Collected.');
+    await second.choose('Use my key file', keyFile);
+    await second.says('The amount has changed, perhaps on another device.');
+    await second.shows(/In your wallet\s+0.00005 SYM/);
+    expect(first.errors).toEqual([]);
   });
 
   test('K6: without a passkey or a sponsor, her key file and proofs collect by the plugin', again, async () => {

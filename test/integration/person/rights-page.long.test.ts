@@ -251,9 +251,11 @@ test('C4: a key added and removed; a wrong one is told so', again, async () => {
   const made = await readFile(await download.path(), 'utf8');
   await page.getByRole('button', { name: `Remove key ${publicKeyOf(made).slice(0, 8)}` }).waitFor();
   const remove = page.getByRole('button', { name: `Remove key ${actorKey('tablet').publicKey.slice(0, 8)}` });
+  page.once('dialog', (dialog) => void dialog.accept());
   await activate(remove);
   await expect.poll(() => status().textContent()).toBe('The key was removed.');
   await activate(page.getByRole('button', { name: 'Sign out' }));
+  await gestures(page).says('You are signed out.');
   await page.reload();
   await gestures(page).open('Use a key instead');
   await page.getByLabel('Your key').fill(actorKey('stranger').seed);

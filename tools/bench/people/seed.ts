@@ -51,7 +51,7 @@ const receiptStatements = (range: string, people: number, task: Record<string, u
   const bare = withOwnDigest(String(task['bare']));
   return [
     copyFirstRow('documents', range, `${subjectAndId}, ${DIGEST} AS document, ${time}, unhex(${DIGEST}) AS key`),
-    copyFirstRow('receipts', range, `${subjectAndId}, ${DIGEST} AS nonce, concat(purchase, i) AS purchase`),
+    copyFirstRow('receipts', range, `${subjectAndId}, ${DIGEST} AS nonce`),
     copyFirstRow(
       'parse_tasks',
       range,

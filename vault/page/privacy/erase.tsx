@@ -15,7 +15,9 @@ export const Erase = ({ session }: { session: Session }) => {
   const close = () => setWarnings(undefined);
   const erase = async () => {
     const reply = await session.ask<Reply<'erase'>>('POST', '/v1/erase', { confirm: 'erase' });
-    session.become(undefined);
+    // A key's session has ended with the key.
+    if (session.identity?.isByKey) session.become(undefined);
+    else await session.signOut();
     return erasureOutcome(reply);
   };
   return (
@@ -27,6 +29,7 @@ export const Erase = ({ session }: { session: Session }) => {
       {warnings && (
         <Dialog title={texts.question} onClose={close}>
           {warnings.length > 0 && <p class="warning">{warnings.join(' ')}</p>}
+          <Hint>{texts.onReturn(session.hasRewards)}</Hint>
           <Form does={erase}>
             <label>
               {texts.prompt}

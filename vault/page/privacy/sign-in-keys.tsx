@@ -23,6 +23,7 @@ export const SignInKeys = ({
     return texts.made;
   };
   const remove = async (publicKey: string) => {
+    if (!confirm(texts.confirmRemoval)) return undefined;
     await session.ask('DELETE', `/v1/keys/${publicKey}`);
     await reload();
     return texts.removed;

@@ -1,8 +1,10 @@
 /** A receipt is photographed, read, corrected and stored. */
+import { useState } from 'preact/hooks';
 import type { Receipt, ReceiptCorrection } from '../api.ts';
-import { useLayer } from '../navigation.ts';
-import { Actions, Button, Card, FileButton, Hint } from '../parts.tsx';
+import { mayLeave, useLayer } from '../navigation.ts';
+import { Actions, Button, Card, Dialog, FileButton, Hint } from '../parts.tsx';
 import { codeOf } from '../session/session.ts';
+import { messageOf } from '../status.tsx';
 import { common, receipts as texts } from '../texts.ts';
 import type { Visit } from '../visit.ts';
 import { ReceiptForm } from './form.tsx';
@@ -19,7 +21,7 @@ export interface ReceiptProps {
 }
 
 /** After these refusals no retry is offered, because the same picture would be refused again. */
-const FINAL = new Set<unknown>(['PictureUnreadable', 'ReceiptKnown', 'BodyTooLarge', 'ConsentMissing']);
+const FINAL = new Set<unknown>(['PictureUnreadable', 'BodyTooLarge', 'ConsentMissing']);
 /** She went back while these were being read. They wait in her list, and don't take her screen. */
 const left = new WeakSet<File>();
 
@@ -38,7 +40,8 @@ const read = async ({ visit, show }: ReceiptProps, file: File) => {
   if (left.has(file)) await visit.reload();
   else if (receipt.state === 'read') show({ name: 'check', file, receipt });
   else await close({ visit, show });
-  return receipt.state === 'kept' ? texts.storedBefore : receipt.message;
+  if (receipt.state === 'kept') return texts.storedBefore;
+  return receipt.state === 'document' ? receipt.message : undefined;
 };
 
 const close = async ({ visit, show }: ReceiptProps): Promise<void> => {
@@ -66,17 +69,72 @@ export const AddReceipt = (props: ReceiptProps) => {
   );
 };
 
-export const OpenReceipt = ({ step, ...props }: ReceiptProps & { step: ReceiptStep }) => {
-  useLayer(() => {
-    if (step.name === 'reading') left.add(step.file);
-    props.show(undefined);
-    void props.visit.reload();
-  });
-  const store = async ({ document }: Receipt, correction: ReceiptCorrection) => {
-    const { reward } = await props.visit.session.ask<Receipt>('PUT', `/v1/receipts/${document}`, correction);
+/** The form of a receipt, and the question whether it repeats one that is stored. */
+const Check = ({ receipt, ...props }: ReceiptProps & { receipt: Receipt }) => {
+  const { session, words } = props.visit;
+  const { document, state, fields, message } = receipt;
+  const path = `/v1/receipts/${document}`;
+  const [twin, setTwin] = useState<{ message: string; correction: ReceiptCorrection } | undefined>(undefined);
+  const send = async (correction: ReceiptCorrection) => {
+    const { reward } = await session.ask<Receipt>('PUT', path, correction);
     await close(props);
     return texts.stored(reward.message);
   };
+  /** Asks before she undoes what another device has stored since this form opened. */
+  const mayReplace = async (): Promise<boolean> => {
+    const present = (await session.get('receipts')).receipts.find((listed) => listed.document === document);
+    return !present || JSON.stringify(present.fields) === JSON.stringify(fields) || confirm(texts.confirmReplacing);
+  };
+  const store = async (correction: ReceiptCorrection) => {
+    if (!(await mayReplace())) return undefined;
+    return send(correction).catch((error: unknown) => {
+      if (codeOf(error) !== 'ReceiptKnown') throw error;
+      setTwin({ message: messageOf(error), correction });
+    });
+  };
+  const discard = async () => {
+    await session.ask('DELETE', path);
+    await close(props);
+    return texts.storedOnce;
+  };
+  return (
+    <>
+      {message && <p class="warning">{message}</p>}
+      <ReceiptForm
+        fields={fields}
+        vocabulary={words.vocabulary!}
+        now={session.now()}
+        isCorrection={state === 'kept'}
+        store={store}
+        leave={() => (mayLeave() ? close(props) : undefined)}
+      />
+      {twin && (
+        <Dialog title={texts.twinQuestion} onClose={() => setTwin(undefined)}>
+          <p>{twin.message}</p>
+          <Hint>{texts.twinChoices(session.hasRewards)}</Hint>
+          <Actions>
+            <Button kind="primary" does={discard}>
+              {texts.same}
+            </Button>
+            <Button does={() => send({ ...twin.correction, isAnotherPurchase: true })}>{texts.another}</Button>
+            <Button kind="quiet" does={() => setTwin(undefined)}>
+              {common.cancel}
+            </Button>
+          </Actions>
+        </Dialog>
+      )}
+    </>
+  );
+};
+
+export const OpenReceipt = ({ step, ...props }: ReceiptProps & { step: ReceiptStep }) => {
+  useLayer(() => {
+    if (!mayLeave()) return false;
+    if (step.name === 'reading') left.add(step.file);
+    props.show(undefined);
+    void props.visit.reload();
+    return true;
+  });
   return (
     <Card title={texts[step.name]}>
       {step.file && <Picture file={step.file} />}
@@ -91,14 +149,7 @@ export const OpenReceipt = ({ step, ...props }: ReceiptProps & { step: ReceiptSt
           <Button does={() => close(props)}>{common.back}</Button>
         </Actions>
       )}
-      {step.name === 'check' && (
-        <ReceiptForm
-          fields={step.receipt.fields}
-          isCorrection={step.receipt.state === 'kept'}
-          store={(correction) => store(step.receipt, correction)}
-          leave={() => close(props)}
-        />
-      )}
+      {step.name === 'check' && <Check {...props} receipt={step.receipt} />}
     </Card>
   );
 };

@@ -1,17 +1,19 @@
 /** The reading of a receipt as a form, which marks each field that the reader is unsure of. */
 import { useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { Fields, ReceiptCorrection } from '../api.ts';
+import type { Fields, ReceiptCorrection, Vocabulary } from '../api.ts';
 import { centsOf, dayText, MONEY_PATTERN, moneyText } from '../format.ts';
-import { Actions, Button, Details, Facts, Form, Hint } from '../parts.tsx';
+import { useUnsavedWork } from '../navigation.ts';
+import { Actions, Button, Details, Facts, Form } from '../parts.tsx';
 import type { Outcome } from '../status.tsx';
 import { form as texts } from '../texts.ts';
+import { Differences } from './differences.tsx';
 
 /** The least confidence that needs no check, as the protocol's `RELIABLE_CONFIDENCE`. */
 const SURE = 80;
 const INPUTS = {
   text: { maxLength: 200 },
-  name: { maxLength: 200, required: true },
-  date: { type: 'date', required: true },
+  name: { maxLength: 200, required: true, pattern: String.raw`.*\S.*`, title: texts.item },
+  date: { type: 'date', min: '1970-01-01', required: true },
   count: { type: 'number', min: 1, required: true },
   money: { required: true, inputMode: 'decimal', pattern: MONEY_PATTERN, title: texts.amount },
 } as const;
@@ -38,34 +40,35 @@ const draftOf = ({ merchant, date, total, city, items }: Fields) => ({
   })),
 });
 
+/** Pasted text may have tabs, which the Vault refuses. */
+const nameOf = ({ value }: Entry): string => value.replaceAll(/\p{Cc}/gu, ' ').trim();
+/** East of Greenwich, a receipt may carry tomorrow's UTC date. */
+const lastDayAt = (now: number): string => new Date(now + 86_400_000).toISOString().slice(0, 10);
+
 const correctionOf = ({ merchant, date, total, city, lines }: ReturnType<typeof draftOf>): ReceiptCorrection => ({
-  merchant: merchant.value.trim() || undefined,
-  city: city.value.trim() || undefined,
+  merchant: nameOf(merchant) || undefined,
+  city: nameOf(city) || undefined,
   date: date.value,
   total: centsOf(total.value),
   items: lines.map(({ name, quantity, price }) => ({
-    name: name.value.trim(),
+    name: nameOf(name),
     quantity: Number(quantity.value),
     cents: centsOf(price.value),
   })),
 });
-
-const sumText = ({ items, total }: ReceiptCorrection): string => {
-  const sum = items.reduce((subtotal, { cents }) => subtotal + cents, 0);
-  if (items.length === 0 || !Number.isSafeInteger(sum - total)) return '';
-  return sum === total ? texts.addsUp : texts.differs(sum, total);
-};
 
 const Field = ({
   label,
   kind,
   entry,
   set,
+  max,
 }: {
   label: string;
   kind: keyof typeof INPUTS;
   entry: Entry;
   set: (entry: Entry) => void;
+  max?: string | undefined;
 }) => {
   const id = useId();
   const { value, confidence = SURE } = entry;
@@ -78,6 +81,7 @@ const Field = ({
       <input
         {...INPUTS[kind]}
         id={id}
+        max={max}
         value={value}
         autocomplete="off"
         aria-describedby={`${id}-note`}
@@ -100,26 +104,37 @@ const Item = ({ line, set, remove }: { line: Line; set: (line: Line) => void; re
 
 interface Props {
   readonly fields: Fields;
+  readonly vocabulary: Vocabulary;
+  /** Unix time in milliseconds. */
+  readonly now: number;
   readonly store: (correction: ReceiptCorrection) => Outcome;
   readonly leave: () => Outcome;
 }
 
-const AllFields = ({ fields, store, leave }: Props) => {
+const AllFields = ({ fields, vocabulary, now, store, leave }: Props) => {
   const [draft, setDraft] = useState(() => draftOf(fields));
+  const typed = correctionOf(draft);
+  useUnsavedWork(JSON.stringify(typed) !== JSON.stringify(correctionOf(draftOf(fields))));
   const addButton = useRef<HTMLButtonElement>(null);
   const setLines = (lines: Line[]) => setDraft({ ...draft, lines });
   const remove = (index: number) => {
     setLines(draft.lines.toSpliced(index, 1));
     addButton.current!.focus();
   };
-  const field = (name: 'merchant' | 'city' | 'date' | 'total', kind: keyof typeof INPUTS) => (
-    <Field label={texts[name]} kind={kind} entry={draft[name]} set={(entry) => setDraft({ ...draft, [name]: entry })} />
+  const field = (name: 'merchant' | 'city' | 'date' | 'total', kind: keyof typeof INPUTS, max?: string) => (
+    <Field
+      max={max}
+      label={texts[name]}
+      kind={kind}
+      entry={draft[name]}
+      set={(entry) => setDraft({ ...draft, [name]: entry })}
+    />
   );
   return (
-    <Form label={texts.name} does={() => store(correctionOf(draft))}>
+    <Form label={texts.name} does={() => store(typed)}>
       <div class="pairs">
         {field('merchant', 'text')}
-        {field('date', 'date')}
+        {field('date', 'date', lastDayAt(now))}
         {field('total', 'money')}
         {field('city', 'text')}
       </div>
@@ -129,7 +144,7 @@ const AllFields = ({ fields, store, leave }: Props) => {
       <button ref={addButton} type="button" onClick={() => setLines([...draft.lines, NEW_LINE])}>
         {texts.addLine}
       </button>
-      <Hint>{sumText(correctionOf(draft))}</Hint>
+      <Differences typed={typed} vocabulary={vocabulary} />
       <Actions>
         <button class="primary">{texts.store}</button>
         <Button does={leave}>{texts.later}</Button>
@@ -138,13 +153,14 @@ const AllFields = ({ fields, store, leave }: Props) => {
   );
 };
 
-const isReadWell = ({ merchant, date, total }: Fields): boolean =>
-  [merchant, date, total].every((field) => field !== undefined && field.confidence >= SURE);
+const isReadWell = ({ fields: { merchant, date, total }, now }: Props): boolean =>
+  [merchant, date, total].every((field) => field !== undefined && field.confidence >= SURE) &&
+  date!.value <= lastDayAt(now);
 
 /** A receipt that was read well takes one tap. */
 export const ReceiptForm = ({ isCorrection, ...props }: Props & { isCorrection: boolean }) => {
-  const { fields, store, leave } = props;
-  const [isEditing, setEditing] = useState(isCorrection || !isReadWell(fields));
+  const { fields, vocabulary, store, leave } = props;
+  const [isEditing, setEditing] = useState(isCorrection || !isReadWell(props));
   // The button that had the focus is gone.
   useLayoutEffect(() => document.querySelector('h2')?.focus(), [isEditing]);
   if (isEditing) return <AllFields {...props} />;
@@ -165,9 +181,9 @@ export const ReceiptForm = ({ isCorrection, ...props }: Props & { isCorrection: 
       {lines.length > 0 && (
         <Details line={texts.lines(lines.length, doubtful.length)}>
           <Facts facts={lines} />
-          <Hint>{sumText(correction)}</Hint>
         </Details>
       )}
+      <Differences typed={correction} vocabulary={vocabulary} />
       <Actions>
         <Button kind="primary" does={() => store(correction)}>
           {texts.store}

@@ -19,8 +19,8 @@ const titleOf = ({ name, fields: { merchant, total, date } }: Receipt): string =
 };
 
 /** A receipt is `read` until its person checks it, and then `kept`. A `document` is no receipt. */
-const noteOf = ({ state, reward }: Receipt, isSure: boolean): string => {
-  if (state === 'read') return texts.unchecked;
+const noteOf = ({ state, message, reward }: Receipt, isSure: boolean): string => {
+  if (state === 'read') return message ? texts.hasTwin : texts.unchecked;
   if (state === 'document') return texts.document;
   return reward.state === 'earned' ? texts.earned(reward.amount!, isSure) : reward.message;
 };

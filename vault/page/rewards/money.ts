@@ -6,6 +6,7 @@ import { bytesToHex, hexToBytes } from '@noble/hashes/utils.js';
 import type { Reply, Wallet, WalletAction } from '../api.ts';
 import type { Key } from '../session/key.ts';
 import type { Session } from '../session/session.ts';
+import { messageOf } from '../status.tsx';
 
 type Earnings = Reply<'earnings'>;
 export type ListedWallet = Earnings['wallets'][number];
@@ -17,7 +18,7 @@ export interface Money extends Partial<Earnings> {
   readonly walletProblem?: string;
 }
 
-const readEarnings = async (session: Session): Promise<Money> => {
+export const readEarnings = async (session: Session): Promise<Money> => {
   if (session.identity?.role === 'subject') return session.get('earnings');
   // The visitor signed in with a wallet's key, which proves that the account is hers.
   const earned = await session.get('dividends');
@@ -29,7 +30,7 @@ export const readMoney = async (session: Session): Promise<Money> => {
   if (!session.service.sponsor || !earnings.account?.proved) return earnings;
   return session.get('wallet').then(
     (wallet) => ({ ...earnings, wallet }),
-    (error: Error) => ({ ...earnings, walletProblem: error.message }),
+    (error: unknown) => ({ ...earnings, walletProblem: messageOf(error) }),
   );
 };
 

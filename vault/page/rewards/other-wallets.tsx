@@ -3,11 +3,11 @@ import { addressText, exactSymText, symText } from '../format.ts';
 import { useLoaded } from '../loading.tsx';
 import { Actions, Button, Card, Details, Facts, Hint, Rows, save } from '../parts.tsx';
 import type { Session } from '../session/session.ts';
-import { change as texts, common, rewards, wallet as walletTexts } from '../texts.ts';
+import { change as texts, common, rewards } from '../texts.ts';
 import { amountsOf, hasOldPayouts } from './amounts.ts';
 import { proofsFile, type ListedWallet } from './money.ts';
 import { WalletActions } from './wallet-actions.tsx';
-import { saveKeyFile, useWalletKey } from './wallet-key.tsx';
+import { saveOtherKeyFile, useWalletKey } from './wallet-key.tsx';
 
 const Row = ({ session, listed }: { session: Session; listed: ListedWallet }) => {
   const { address, state, since, published } = listed;
@@ -36,7 +36,7 @@ const Row = ({ session, listed }: { session: Session; listed: ListedWallet }) =>
         </Hint>
         {hasOldPayouts(listed) && (
           <Actions>
-            <Button does={() => withKey(saveKeyFile)}>{walletTexts.backup}</Button>
+            <Button does={() => withKey(saveOtherKeyFile)}>{texts.backupFormer}</Button>
             <Button does={saveProofs}>{rewards.proofs}</Button>
           </Actions>
         )}

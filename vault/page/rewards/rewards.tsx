@@ -8,15 +8,45 @@ import type { Key } from '../session/key.ts';
 import type { Session } from '../session/session.ts';
 import { change, common, rewards as texts, wallet as walletTexts } from '../texts.ts';
 import { amountsOf, earnedOf, hasOldPayouts, mayBeHalved } from './amounts.ts';
-import { proofsFile, readMoney, type Money, type MoneyProps } from './money.ts';
+import { proofsFile, readEarnings, readMoney, type Money, type MoneyProps } from './money.ts';
 import { WalletActions } from './wallet-actions.tsx';
 import { ChangeWallet, Notices } from './wallet-change.tsx';
-import { CreateWallet, saveKeyFile, useWalletKey } from './wallet-key.tsx';
+import { CreateWallet, saveKeyFile, saveOtherKeyFile, useWalletKey } from './wallet-key.tsx';
 
 const titleOf = (money: Money): string => {
   if (money.account?.proved === false) return texts.titleOfPending;
   const title = mayBeHalved(money) ? texts.titleOfLeast : texts.title;
   return money.wallets?.some(hasOldPayouts) ? texts.withThisWallet(title) : title;
+};
+
+/** Another device may have changed her wallet. An outage must not keep her from her key. */
+const saveIfActive = async ({ session, money, reload }: MoneyProps, key: Key): Promise<string> => {
+  const isSubject = session.identity?.role === 'subject';
+  const { account } = isSubject ? await readEarnings(session).catch(() => money) : money;
+  if (account?.address === key.address) return saveKeyFile(key);
+  await reload();
+  throw new Error(walletTexts.changed);
+};
+
+/** Offers to save a new passkey's key, for as long as its wallet is hers or is about to be. */
+const Backup = ({ created, onSaved, ...props }: MoneyProps & { created: Key; onSaved: () => void }) => {
+  const { state } = props.money.wallets?.findLast(({ address }) => address === created.address) ?? {};
+  if (state !== 'active' && state !== 'waiting') return null;
+  const backUp = async () => {
+    const outcome = state === 'active' ? await saveIfActive(props, created) : saveOtherKeyFile(created);
+    onSaved();
+    return outcome;
+  };
+  return (
+    <>
+      <Hint>{walletTexts.backupWhy}</Hint>
+      <Actions>
+        <Button kind="primary" does={backUp}>
+          {state === 'active' ? walletTexts.backup : change.backupWaiting}
+        </Button>
+      </Actions>
+    </>
+  );
 };
 
 /** The actions and details of an account whose key the person has proved to hold. */
@@ -53,7 +83,9 @@ const OwnWallet = ({ session, money, reload, children }: MoneyProps & { children
           <code>{account!.address}</code>
         </Hint>
         <Actions>
-          <Button does={() => withKey(saveKeyFile)}>{walletTexts.backup}</Button>
+          <Button does={() => withKey((key) => saveIfActive({ session, money, reload }, key))}>
+            {walletTexts.backup}
+          </Button>
           <Button does={saveProofs}>{texts.proofs}</Button>
         </Actions>
         <Hint>
@@ -74,29 +106,12 @@ export const Rewards = (props: MoneyProps) => {
     await reload();
     setUnsaved(needsBackup ? key : undefined);
   };
-  const onFirst = async (key: Key, needsBackup: boolean) => {
-    await onCreated(key, needsBackup);
-    return !account || account.address === key.address ? walletTexts.ready : change.requested;
-  };
-  const backUp = () => {
-    setUnsaved(undefined);
-    return saveKeyFile(unsaved!);
-  };
   return (
     <Card title={account ? titleOf(money) : walletTexts.first} kind={account ? 'hero rewards' : 'hero'}>
       {account && <p class="figure">{symText(earnedOf(money))}</p>}
       <Facts facts={amountsOf(money, symText)} />
       {account && terms && terms.stake !== '0' && <Hint>{texts.stakeRule(terms.stake)}</Hint>}
-      {unsaved && (
-        <>
-          <Hint>{walletTexts.backupWhy}</Hint>
-          <Actions>
-            <Button kind="primary" does={backUp}>
-              {walletTexts.backup}
-            </Button>
-          </Actions>
-        </>
-      )}
+      {unsaved && <Backup {...props} created={unsaved} onSaved={() => setUnsaved(undefined)} />}
       {account?.proved ? (
         <OwnWallet {...props}>
           <ChangeWallet session={session} money={money} onCreated={onCreated} />
@@ -104,7 +119,7 @@ export const Rewards = (props: MoneyProps) => {
       ) : (
         <>
           <Hint>{account ? walletTexts.unproved(account.address) : walletTexts.why}</Hint>
-          <CreateWallet session={session} onCreated={onFirst} />
+          <CreateWallet session={session} onCreated={onCreated} />
         </>
       )}
     </Card>

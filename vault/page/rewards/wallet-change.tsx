@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import { Actions, Button, Card, Dialog, Hint } from '../parts.tsx';
 import type { Key } from '../session/key.ts';
+import { codeOf } from '../session/session.ts';
 import { change as texts, closing, common, wallet } from '../texts.ts';
 import type { Money, MoneyProps } from './money.ts';
 import { CreateWallet, ExistingKey } from './wallet-key.tsx';
@@ -11,6 +12,8 @@ export const Notices = ({ session, money, reload }: Omit<MoneyProps, 'money'> & 
   const cancel = async () => {
     try {
       await session.ask('DELETE', '/v1/account/change');
+    } catch (error) {
+      throw codeOf(error) === 'NotFound' ? new Error(texts.noneWaits) : error;
     } finally {
       await reload();
     }
@@ -57,7 +60,6 @@ export const ChangeWallet = ({ session, money, onCreated }: Props) => {
     await onCreated(key, needsBackup);
     close();
     scrollTo(0, 0);
-    return oldKey || key.address === address ? wallet.ready : texts.requested;
   };
   return (
     <>

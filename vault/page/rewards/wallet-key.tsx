@@ -1,17 +1,24 @@
 /** Creates a wallet's key, and asks for it again when an action needs it. */
 import { useState } from 'preact/hooks';
+import type { Reply } from '../api.ts';
 import { Actions, Button, Details, Dialog, FileButton, Hint, save } from '../parts.tsx';
 import { keyFileText, keyOfFile, newKey, type Key } from '../session/key.ts';
 import { createPasskey, keyOfPasskey } from '../session/passkey.ts';
 import type { Session } from '../session/session.ts';
 import type { Outcome } from '../status.tsx';
-import { common, keys, wallet as texts } from '../texts.ts';
+import { change, common, keys, wallet as texts } from '../texts.ts';
 
 type KeyUse = (key: Key) => Outcome;
 export type WithKey = (use: KeyUse) => Outcome;
 
 export const saveKeyFile = (key: Key): string => {
   save(keyFileText(key), 'wallet-key.txt');
+  return texts.saved;
+};
+
+/** The name keeps this file from replacing that of her present wallet. */
+export const saveOtherKeyFile = (key: Key): string => {
+  save(keyFileText(key), `wallet-key-${key.address.slice(0, 6)}.txt`);
   return texts.saved;
 };
 
@@ -28,15 +35,16 @@ interface Creation {
   readonly session: Session;
   /** The key of the wallet that is replaced. */
   readonly oldKey?: Key | undefined;
-  readonly onCreated: (key: Key, needsBackup: boolean) => Promise<string>;
+  readonly onCreated: (key: Key, needsBackup: boolean) => Promise<void>;
 }
 
 /** A new key file counts only once she has chosen it again, which shows that it was saved. */
 export const CreateWallet = ({ session, oldKey, onCreated }: Creation) => {
   const adopt = async (key: Key, needsBackup = false) => {
-    await session.register('PUT', '/v1/account', key, oldKey);
+    const { account } = await session.register<Reply<'setAccount'>>('PUT', '/v1/account', key, oldKey);
     session.key = key;
-    return onCreated(key, needsBackup);
+    await onCreated(key, needsBackup);
+    return account?.address === key.address ? texts.ready : change.requested;
   };
   return (
     <>

@@ -25,6 +25,8 @@ export const beginLogin = async ({ clientId, authorizationEndpoint, scopes = [] 
     redirect_uri: redirectUrl(),
     scope: [...new Set(['openid', ...scopes])].join(' '),
     state,
+    // Without it, an issuer could repeat the token of a session that she has just ended.
+    nonce: random(),
     code_challenge: challenge,
     code_challenge_method: 'S256',
   };

@@ -3,6 +3,7 @@ import type { Reply, Service } from '../api.ts';
 import { companyOf } from '../format.ts';
 import { common, signIn } from '../texts.ts';
 import type { Key } from './key.ts';
+import { sentenceOf, type Problem } from './refusals.ts';
 import { signedHeaders } from './signing.ts';
 
 export interface Identity extends Reply<'session'> {
@@ -30,8 +31,8 @@ const request = async (path: string, options: RequestInit = {}): Promise<Respons
   const response = await fetch(path, { ...options, credentials: 'omit' }).catch(() => undefined);
   if (!response) throw new Error(common.unreachable);
   if (response.ok) return response;
-  const problem = (await response.json().catch(() => ({}))) as { detail?: string; code?: string };
-  throw new Error(problem.detail ?? common.failed, { cause: problem.code });
+  const problem = (await response.json().catch(() => ({}))) as Problem;
+  throw new Error(sentenceOf(problem), { cause: problem.code });
 };
 
 export class Session {
@@ -66,6 +67,21 @@ export class Session {
     this.onChange?.(identity);
   }
 
+  /** Forgets the token at once. Returns false if the Vault may still accept it. */
+  signOut(): Promise<boolean> {
+    const headers = { authorization: `Bearer ${this.identity!.token}` };
+    this.become(undefined);
+    return request('/v1/session', { method: 'DELETE', headers, keepalive: true }).then(
+      () => true,
+      (error: unknown) => codeOf(error) === 'Unauthenticated',
+    );
+  }
+
+  /** The Vault's clock, which may be better than this device's. */
+  now(): number {
+    return Date.now() + this.#aheadMs;
+  }
+
   async signInWith(key: Key): Promise<void> {
     const method = 'POST';
     const path = '/v1/session';
@@ -87,16 +103,16 @@ export class Session {
     return (await this.#send('GET', path)).blob();
   }
   /** Sends a public key, with the signature that proves it to be hers. */
-  async register(method: string, path: string, key: Key, oldKey?: Key): Promise<void> {
+  async register<T>(method: string, path: string, key: Key, oldKey?: Key): Promise<T> {
     const body = JSON.stringify({ publicKey: key.publicKey });
     const headers = await signedHeaders(key, 'new-key', { method, path, body }, this.#vault());
     const old = oldKey && (await signedHeaders(oldKey, 'old-key', { method, path, body }, this.#vault()));
     if (old) for (const name of ['signature-input', 'signature']) headers[name] += `, ${old[name]}`;
-    await this.#send(method, path, body, headers);
+    return (await (await this.#send(method, path, body, headers)).json()) as T;
   }
 
   #vault() {
-    return { publicKey: this.service.publicKey, nowMs: Date.now() + this.#aheadMs };
+    return { publicKey: this.service.publicKey, nowMs: this.now() };
   }
 
   async #send(

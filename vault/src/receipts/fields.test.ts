@@ -19,7 +19,7 @@ test.each([
   ['tax', [line(600), line(400)], 1090, [654, 436]],
   ['a voucher', [line(2900), line(2300)], 1980, [1104, 876]],
   ['doubtful lines', [line(700, 69), line(250, 69)], 950, [950]],
-  ['missing lines', [line(700), line(250)], 5200, [5200]],
+  ['missing lines', [line(700), line(250)], 5200, [700, 250, 4250]],
   ['free lines', [line(0), line(0)], 0, [0, 0]],
 ])('S1: the spend of a receipt with %s', (_, items, total, cents) =>
   expect(stored({ items, total: sure(total) }).map((record) => record['receipt.cents'])).toEqual(cents),

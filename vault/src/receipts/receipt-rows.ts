@@ -7,11 +7,11 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import { quoteIdentifier } from '@scs/protocol/core';
 import { RECEIPT_DOMAIN, REWARDED_DAYS } from '@scs/protocol/task';
 import type { RecordColumn } from '@scs/ingest/staging';
-import { RequestRefused } from '../rights-api/problem.ts';
 import { Fields, type Receipt, type ReceiptList } from '../rights-api/receipts-api.ts';
 import { type Row, type Sql } from '../store/database/database.ts';
 import { documentIds, dropReceiptRecords } from '../store/subjects/document-rows.ts';
 import { IMPORT_ID_COLUMN } from '../store/database/schema.ts';
+import { areAlike, purchasesOf, type Purchase, type StoredPurchase } from '../store/receipts/purchases.ts';
 import { insertRecords } from '../store/records.ts';
 import { recordsOf } from './fields.ts';
 
@@ -22,16 +22,18 @@ const MAX_LISTED_RECEIPTS = 100;
  */
 const receiptsWhere = (
   condition: string,
-): string => `SELECT d.id, d.gone, d.document, d.name, d.time, r.state, r.message, r.fields, t.task, t.account, t.verdict, t.height, t.score,
-    t.earned, t.by_person, t.over_limit, t.claimed IS NOT NULL AS claims
+): string => `SELECT d.id, r.subject, d.gone, d.document, d.name, d.time, r.state, r.message, r.fields, t.task, t.account, t.verdict, t.height, t.score,
+    t.earned, t.by_person, t.over_limit, t.repeats, t.claimed IS NOT NULL AS claims
   FROM (FROM receipts WHERE ${condition}) r JOIN (FROM documents WHERE ${condition}) d USING (id)
     JOIN (FROM parse_tasks WHERE ${condition}) t USING (id)`;
 
 const NO_REWARD_MESSAGES: Readonly<Record<string, string>> = {
   Unclaimed: 'It was not claimed within a day, so it earns no reward.',
   Duplicate: 'This receipt was handed in before, so it earns no reward.',
-  Lapsed: 'It reached the masters too late for a reward.',
-  Rejected: 'The masters no longer accept the reader that read it, so it earns no reward.',
+  Lapsed: 'It could not be checked in time, so it earns no reward.',
+  Rejected: 'The program that read it is no longer accepted, so it earns no reward.',
+  Rewarded: 'A purchase earns once, and an earlier picture already has the reward.',
+  Erased: 'It is from before your data was erased, so it earns no reward.',
 };
 
 /**
@@ -46,14 +48,16 @@ const rewardOf = ({
   earned,
   by_person: byPerson,
   over_limit: isOverLimit,
+  repeats,
 }: Row): Receipt['reward'] => {
   if (byPerson === false && account !== null)
-    return { state: 'none', message: 'The enterprise handed it in, so its reward and its dividends are not yours.' };
+    return { state: 'none', message: 'The company handed it in, so its earnings are not yours.' };
+  if (typeof repeats === 'string') return { state: 'none', message: NO_REWARD_MESSAGES[repeats]! };
   if (claims !== true) {
     const needs = `shop, date and total can be read in the picture, and it is at most ${REWARDED_DAYS} days old`;
     return {
       state: 'none',
-      message: `It earns no reward. Where a Vault pays rewards, a receipt earns one if ${needs}.`,
+      message: `It earns no reward. Where rewards are paid, a receipt earns one if ${needs}.`,
     };
   }
   if (isOverLimit === true)
@@ -65,24 +69,43 @@ const rewardOf = ({
     };
   if (NO_REWARD_MESSAGES[verdict] !== undefined) return { state: 'none', message: NO_REWARD_MESSAGES[verdict] };
   if (typeof earned !== 'bigint')
-    return { state: 'scored', score: Number(score), message: 'Its reward is fixed when the epoch ends.' };
-  const message = earned > 0n ? 'It counts towards your earnings.' : "Its epoch's pot had nothing for it.";
+    return { state: 'scored', score: Number(score), message: 'Its reward is fixed when this reward period ends.' };
+  const message = earned > 0n ? 'It counts towards your earnings.' : 'There was nothing to share in its reward period.';
   return { state: 'earned', score: Number(score), amount: String(earned), message };
 };
-const receiptFromRow = (row: Row): Receipt => ({
+const receiptFromRow = (row: Row, message = row['message']): Receipt => ({
   document: String(row['document']),
   name: String(row['name']),
   addedAt: new Date(Number(row['time'])).toISOString(),
   state: row['state'] as Receipt['state'],
-  ...(typeof row['message'] === 'string' && { message: row['message'] }),
+  ...(typeof message === 'string' && { message }),
   ...(row['gone'] !== null && { picture: row['gone'] as Receipt['picture'] }),
   fields: Fields.parse(JSON.parse(String(row['fields']))),
   reward: rewardOf(row),
   task: { id: String(row['task']), ...(typeof row['height'] === 'bigint' && { height: String(row['height']) }) },
 });
 
+/** Finds the other kept receipts that may show this purchase. */
+export const twinsOf = (all: readonly StoredPurchase[], id: bigint, purchase: Purchase): StoredPurchase[] =>
+  all.filter((other) => other.isKept && other.id !== id && areAlike(purchase, other.purchase));
+
+export const twinMessage = ({ confirmed: { date, time, total } }: StoredPurchase): string =>
+  `It looks like the receipt of ${(total!.value / 100).toFixed(2)} from ${date!.value}${time ? ` at ${time.value}` : ''}, which is stored already.`;
+
+/** Converts one person's rows. A receipt that waits names its twin, as long as that is kept. */
+const receiptsFromRows = async (sql: Sql, rows: readonly Row[]): Promise<Receipt[]> => {
+  const waiting = rows.find(({ state }) => state === 'read');
+  const all = waiting ? await purchasesOf(sql, waiting['subject'] as bigint) : [];
+  return rows.map((row) => {
+    if (row['state'] !== 'read') return receiptFromRow(row);
+    const { id, purchase } = all.find((own) => own.id === row['id'])!;
+    const [twin] = twinsOf(all, id, purchase);
+    return receiptFromRow(row, twin ? twinMessage(twin) : null);
+  });
+};
+
 export const receiptById = async (sql: Sql, id: bigint): Promise<Receipt> =>
-  receiptFromRow((await sql.rows(receiptsWhere(`id = ${id}`)))[0]!);
+  (await receiptsFromRows(sql, await sql.rows(receiptsWhere(`id = ${id}`))))[0]!;
 
 export const receiptOf = async (
   sql: Sql,
@@ -92,7 +115,7 @@ export const receiptOf = async (
   const ids = await documentIds(sql, subject, document);
   if (ids.length === 0) return undefined;
   const [row] = await sql.rows(receiptsWhere(`id IN (${ids.join()})`));
-  return row && { id: row['id'] as bigint, receipt: receiptFromRow(row) };
+  return row && { id: row['id'] as bigint, receipt: (await receiptsFromRows(sql, [row]))[0]! };
 };
 
 export const receiptsOf = async (sql: Sql, subject: bigint): Promise<ReceiptList> => {
@@ -108,19 +131,12 @@ export const receiptsOf = async (sql: Sql, subject: bigint): Promise<ReceiptList
   );
   const { total, earned, account } = sums!;
   return {
-    receipts: rows.map(receiptFromRow),
+    receipts: await receiptsFromRows(sql, rows),
     total: Number(total),
     earned: String(earned),
     ...(typeof account === 'string' && { account }),
   };
 };
-
-/**
- * Identifies a purchase, since nobody pays the same total twice in one minute. Receipts without a
- * time are never duplicates.
- */
-const purchaseOf = ({ date, time, total }: Fields): string =>
-  time ? `${date?.value} ${time.value} ${total?.value}` : '';
 
 export interface ReceiptToKeep {
   readonly id: bigint;
@@ -128,13 +144,6 @@ export interface ReceiptToKeep {
   readonly fields: Fields;
   readonly producer: string;
 }
-export const isKeptAlready = async (
-  sql: Sql,
-  { id, subject, fields }: Omit<ReceiptToKeep, 'producer'>,
-): Promise<boolean> => {
-  const other = 'receipts WHERE subject = $subject::BIGINT AND id <> $id::BIGINT AND purchase = $purchase';
-  return fields.time !== undefined && sql.hasRows(other, { id, subject, purchase: purchaseOf(fields) });
-};
 
 const addProducerIfNew = (sql: Sql, producer: string): Promise<void> =>
   sql.run(
@@ -168,10 +177,7 @@ const insertReceiptRecords = async (
   );
 };
 
-/**
- * Replaces the receipt's records, omitting attributes that the catalogue lacks. Throws
- * RequestRefused ReceiptKnown.
- */
+/** Replaces the receipt's records, omitting attributes that the catalogue lacks. */
 export const keepReceipt = async (
   sql: Sql,
   receipt: ReceiptToKeep,
@@ -179,15 +185,10 @@ export const keepReceipt = async (
   columns: readonly RecordColumn[],
 ): Promise<void> => {
   const { id, fields, producer } = receipt;
-  if (await isKeptAlready(sql, receipt)) throw new RequestRefused('ReceiptKnown');
-  await sql.run(
-    "UPDATE receipts SET state = 'kept', message = NULL, fields = $fields, purchase = $purchase WHERE id = $id::BIGINT",
-    {
-      id,
-      fields: JSON.stringify(fields),
-      purchase: purchaseOf(fields),
-    },
-  );
+  await sql.run("UPDATE receipts SET state = 'kept', message = NULL, fields = $fields WHERE id = $id::BIGINT", {
+    id,
+    fields: JSON.stringify(fields),
+  });
   await addProducerIfNew(sql, producer);
   await dropReceiptRecords(sql, id);
   await insertReceiptRecords(sql, receipt, catalogue, columns);

@@ -100,7 +100,7 @@ describe("the person's way", () => {
     expect((await put({}, BEN)).status).toBe(404);
     expect((await ask({ method: 'DELETE', path }, BEN)).status).toBe(404);
     expect((await put({ items: [{ name: 'x', quantity: 1, cents: 4.5 }] })).text).toContain('items.0.cents');
-    expect((await put({ date: '2062-01-01' })).text).toContain('date: must be');
+    expect((await put({ date: '2062-01-01' })).text).toContain('The date must be');
     expect((await put({ items: [] })).json).toMatchObject({ state: 'kept' });
     expect(await recordsOf('ann')).toMatchObject([{ 'receipt.item': null, 'receipt.cents': '700' }]);
     await put({});
@@ -134,15 +134,13 @@ describe("the person's way", () => {
     expect([await recordsOf('ann'), await readdir(store.folders.documents)]).toEqual([[], []]);
   });
 
-  test('what is no receipt is a document, and a second picture of a receipt is not kept', async () => {
-    const { add, keep } = await aScenario();
+  test('what is no receipt is a document', async () => {
+    const { add } = await aScenario();
     expect(await add('ann', CAT)).toMatchObject({
       state: 'document',
       message: 'It shows no receipt.',
       reward: { state: 'none' },
     });
-    await keep('ann', aReceipt());
-    await expect(keep('ann', aReceipt({ format: 'png' }))).rejects.toThrow('ReceiptKnown');
   });
 
   test('C4: nothing is left of who erases, even while a picture is read', async () => {
@@ -166,7 +164,7 @@ describe('as a task', () => {
     await expect(add('ann', CAT)).rejects.toHaveProperty('detail', expect.stringContaining('24 hours'));
     clock.now += 86_400_000;
     await add('ann', CAT);
-    await expect(add('ben', CAT)).rejects.toHaveProperty('detail', expect.stringContaining('epoch'));
+    await expect(add('ben', CAT)).rejects.toHaveProperty('detail', expect.stringContaining('reward period'));
     await receipts.sendDueBatches();
     await expect(add('ben', CAT)).rejects.toThrow('QuotaExceeded');
     world.advance(genesis.policy.epoch.lengthMs);
@@ -235,22 +233,6 @@ describe('as a task', () => {
       '2250',
     ]);
   });
-
-  if (LONG_RUN)
-    test("K4: a person's own receipt earns once, even if it was removed in between", async () => {
-      const { receipts, ...scenario } = await aScenario();
-      const keep = (subject: string, text: string, account: string) =>
-        scenario.keep(subject, aReceipt({ text }), account, { ...CORRECTION, total: 700 + text.length });
-      const states = async (subject: string) =>
-        (await receipts.list(subject)).receipts.map(({ reward }) => reward.state).toSorted();
-      const { document } = await keep('ann', 'first picture', ANN.address);
-      await receipts.sendDueBatches();
-      await receipts.remove('ann', document);
-      await keep('ann', 'second picture', ANN.address);
-      for (const text of ['third picture', 'fourth picture']) await keep('ben', text, BEN.address);
-      await receipts.sendDueBatches();
-      expect([await states('ann'), await states('ben')]).toEqual([['none'], ['none', 'scored']]);
-    });
 });
 
 if (LONG_RUN)

@@ -22,7 +22,7 @@ import {
 } from '@scs/protocol/task';
 import { policyAt } from '@scs/proto';
 import type { Logger } from '@scs/runtime';
-import { problems, RequestRefused } from '../rights-api/problem.ts';
+import { RequestRefused } from '../rights-api/problem.ts';
 import type { ReceiptCorrection, Fields, Receipt, ReceiptList } from '../rights-api/receipts-api.ts';
 import { hasConsented } from '../store/subjects/consents.ts';
 import type { Sql } from '../store/database/database.ts';
@@ -30,13 +30,22 @@ import { payoutAccountOf } from '../store/dividends/payout-accounts.ts';
 import { documentHash, removeDocument, sealDocument } from '../store/subjects/documents.ts';
 import { UPLOADS } from '../store/receipts/erased-uploads.ts';
 import { expirePictures } from '../store/receipts/pictures.ts';
+import { purchaseOf, purchasesOf } from '../store/receipts/purchases.ts';
 import { subjectId } from '../store/subjects/subjects.ts';
 import type { StatementSender } from '../masters/statements.ts';
 import { imageProblem, type ImagesContext } from '../permissions/images.ts';
 import { ReaderQueue, type VerifiedParse } from './reader-queue.ts';
 import { corrected, fieldsOf, isConfident } from './fields.ts';
-import { isKeptAlready, keepReceipt, receiptById, receiptOf, receiptsOf, type ReceiptToKeep } from './receipt-rows.ts';
-import { claimReward, UNSCORED_CLAIMS, type Claimant } from './rewards.ts';
+import {
+  keepReceipt,
+  receiptById,
+  receiptOf,
+  receiptsOf,
+  twinMessage,
+  twinsOf,
+  type ReceiptToKeep,
+} from './receipt-rows.ts';
+import { claimReward, repeatOf, UNSCORED_CLAIMS, type Claimant } from './rewards.ts';
 import { DAY_MS, saveParseTask, saveVerdicts, sendBatch } from './tasks.ts';
 
 export interface ReceiptsOptions extends StatementSender, ImagesContext {
@@ -90,15 +99,10 @@ const insertReceipt = (
   sql: Sql,
   { id, subject, fields }: Omit<ReceiptToKeep, 'producer'>,
   { reading, nonce }: VerifiedParse,
-  isDuplicate: boolean,
 ): Promise<void> => {
-  const duplicateMessage = isDuplicate ? problems.ReceiptKnown.detail : null;
-  const state = reading.kind === 'receipt' ? 'read' : 'document';
-  const message = reading.kind === 'receipt' ? duplicateMessage : reading.message;
-  // Only a kept receipt names its purchase.
-  const purchase = null;
+  const [state, message] = reading.kind === 'receipt' ? ['read', null] : ['document', reading.message];
   return sql.append('receipts', [
-    [id, subject, state, message, JSON.stringify(fields), purchase, JSON.stringify(reading), nonce],
+    [id, subject, state, message, JSON.stringify(fields), null, JSON.stringify(reading), nonce],
   ]);
 };
 
@@ -263,10 +267,10 @@ export class Receipts {
       throw quotaExceeded(`A person may upload ${perPersonPerDay} pictures in 24 hours here. Come again tomorrow.`);
     if (Number(undecidedTasks) >= room)
       throw quotaExceeded(
-        `This Vault may read ${parseQuota(policy)} pictures in an epoch. More can be read in the next one.`,
+        `At most ${parseQuota(policy)} pictures are read here in one reward period. Try again in the next one.`,
       );
     if (Number(allReceipts) >= limit)
-      throw quotaExceeded(`This Vault has reached its limit of receipts, which is ${limit}. Its owner can raise it.`);
+      throw quotaExceeded(`This service has reached its limit of ${limit} receipts. The company can raise it.`);
     if (Number(ownReceipts) >= MAX_RECEIPTS_PER_PERSON) throw new RequestRefused('TooManyDocuments');
   }
 
@@ -312,19 +316,35 @@ export class Receipts {
     await saveParseTask(sql, parsed, { ...origin, id });
     const fields: Fields = reading.kind === 'receipt' ? fieldsOf(reading, store.catalogue) : { items: [] };
     const receipt = { id, subject, fields };
-    const isDuplicate = await isKeptAlready(sql, receipt);
-    await insertReceipt(sql, receipt, parsed, isDuplicate);
-    if (producer !== undefined && !isDuplicate && isConfident(fields))
+    await insertReceipt(sql, receipt, parsed);
+    // A receipt with a twin waits for its person.
+    if (producer !== undefined && isConfident(fields))
       await this.#claimAndKeep(sql, receipt, { account: producer, byPerson: false });
     return receiptById(sql, id);
   }
 
-  async #claimAndKeep(sql: Sql, receipt: Omit<ReceiptToKeep, 'producer'>, claimant: Claimant): Promise<void> {
+  /** Stores nothing and returns a refusal if the receipt gets a twin that she has not accepted. */
+  async #claimAndKeep(
+    sql: Sql,
+    receipt: Omit<ReceiptToKeep, 'producer'>,
+    claimant: Claimant,
+    acceptsTwins = false,
+  ): Promise<RequestRefused | undefined> {
     const { store } = this.#options;
-    const producer = await claimReward(sql, receipt, claimant);
+    const { id, subject, fields } = receipt;
+    const all = await purchasesOf(sql, subject);
+    const before = all.find((own) => own.id === id)!;
+    const purchase = purchaseOf(before.read, fields);
+    const accepted = before.isKept ? twinsOf(all, id, before.purchase) : [];
+    const twin = twinsOf(all, id, purchase).find((other) => !accepted.includes(other));
+    if (twin && !acceptsTwins) return new RequestRefused('ReceiptKnown', twinMessage(twin));
+
+    const repeats = await repeatOf(sql, { id, subject, purchase }, all, store.keys.subjectKey);
+    const producer = await claimReward(sql, receipt, claimant, repeats);
     await keepReceipt(sql, { ...receipt, producer }, store.catalogue, store.columnsOf(RECEIPT_DOMAIN));
     await store.ensureRoomToAttach();
-    await store.attach(sql, receipt.subject, receipt.id);
+    await store.attach(sql, subject, id);
+    return undefined;
   }
 
   /**
@@ -340,7 +360,7 @@ export class Receipts {
   ): Promise<Receipt> {
     const tomorrow = new Date(this.#options.now() + DAY_MS).toISOString().slice(0, 10);
     if (correction.date < '1970' || correction.date > tomorrow)
-      throw new RequestRefused('RequestInvalid', 'date: must be between 1970 and today.');
+      throw new RequestRefused('RequestInvalid', 'The date must be between 1970 and today.');
     const { store } = this.#options;
     const { policy } = this.#terms ?? (await this.#refreshTerms());
     const claimant = { byPerson: true, receiptsPerWeek: policy.economy?.quality.receiptsPerWeek } as const;
@@ -352,7 +372,13 @@ export class Receipts {
       if (needsWallet && found.receipt.state !== 'kept' && !(await payoutAccountOf(sql, subject)))
         throw new RequestRefused('AccountMissing');
       const fields = corrected(found.receipt.fields, correction);
-      await this.#claimAndKeep(sql, { id: found.id, subject, fields }, claimant);
+      const refusal = await this.#claimAndKeep(
+        sql,
+        { id: found.id, subject, fields },
+        claimant,
+        correction.isAnotherPurchase,
+      );
+      if (refusal) throw refusal;
       return receiptById(sql, found.id);
     });
   }

@@ -6,6 +6,8 @@
  * - `claimed` holds the reader's evidence that the receipt can earn a reward, claimed or not.
  * - `account` is NULL until somebody claims the reward, and stays NULL over the weekly limit.
  * - `by_person` is false if the receipt counts for the enterprise.
+ * - `repeats` says why a kept receipt lost `claimed`: its purchase has earned, or may have.
+ * - `removed_purchase` stands for the receipt of a claim once that is removed.
  * - `verdict` and `score` come from the masters.
  */
 import { qualityRewards } from '@scs/protocol/economy';
@@ -13,7 +15,14 @@ import type { PotRecord } from '@scs/protocol/log';
 import type { Sql } from '../store/database/database.ts';
 import type { Payee } from '../store/dividends/amounts.ts';
 import { payoutAccountOf, SELF } from '../store/dividends/payout-accounts.ts';
-import { UPLOADS, WEEK_MS } from '../store/receipts/erased-uploads.ts';
+import { IS_REWARDED, UPLOADS, WEEK_MS } from '../store/receipts/erased-uploads.ts';
+import {
+  areAlike,
+  hashedPurchase,
+  parsePurchase,
+  type Purchase,
+  type StoredPurchase,
+} from '../store/receipts/purchases.ts';
 
 export const UNSCORED_CLAIMS = 'parse_tasks WHERE verdict IS NULL AND account IS NOT NULL AND claimed IS NOT NULL';
 
@@ -35,6 +44,35 @@ const accountOf = async (sql: Sql, claimant: Claimant, subject: bigint): Promise
   return payoutAccount?.address ?? SELF;
 };
 
+/** No time zone is further ahead of UTC. */
+const MAX_AHEAD_MS = 14 * 3_600_000;
+
+type Repeat = 'Rewarded' | 'Erased';
+
+/**
+ * Finds the reason why a purchase must not earn again. An erasure leaves nothing of her receipts to
+ * compare with, so every purchase up to its day counts as rewarded.
+ */
+export const repeatOf = async (
+  sql: Sql,
+  { id, subject, purchase }: { readonly id: bigint; readonly subject: bigint; readonly purchase: Purchase },
+  all: readonly StoredPurchase[],
+  subjectKey: string,
+): Promise<Repeat | undefined> => {
+  const earliestDay = Math.min(...purchase[0]!.values.map((date) => Date.parse(date)));
+  if (await sql.hasRows(`erasures WHERE id = ${subject} AND time >= ${earliestDay - MAX_AHEAD_MS}`)) return 'Erased';
+
+  const rewarded = await sql.rows(
+    `SELECT id, removed_purchase FROM parse_tasks WHERE subject = ${subject} AND id <> ${id} AND ${IS_REWARDED}`,
+  );
+  const alike = new Set(all.filter((other) => areAlike(purchase, other.purchase)).map((other) => other.id));
+  const hashed = hashedPurchase(purchase, subject, subjectKey);
+  const isRewarded = rewarded.some(({ id: other, removed_purchase: removed }) =>
+    typeof removed === 'string' ? areAlike(hashed, parsePurchase(removed)) : alike.has(other as bigint),
+  );
+  return isRewarded ? 'Rewarded' : undefined;
+};
+
 /**
  * Claims the reward of a receipt that is being kept, and returns the producer of its records. A
  * claim by the enterprise cannot be taken over.
@@ -43,6 +81,7 @@ export const claimReward = async (
   sql: Sql,
   { id, subject }: { readonly id: bigint; readonly subject: bigint },
   claimant: Claimant,
+  repeats: Repeat | undefined,
 ): Promise<string> => {
   const isThisTask = 'subject = $subject::BIGINT AND id = $id::BIGINT';
   const [task] = await sql.rows(`SELECT account, by_person, time FROM parse_tasks WHERE ${isThisTask}`, {
@@ -55,6 +94,11 @@ export const claimReward = async (
   const { byPerson } = claimant;
   const account = await accountOf(sql, claimant, subject);
   const isNewClaim = claimedBy === null;
+  if (isNewClaim && repeats)
+    await sql.run(
+      `UPDATE parse_tasks SET claimed = NULL, repeats = $repeats WHERE ${isThisTask} AND claimed IS NOT NULL`,
+      { id, subject, repeats },
+    );
   const isOver = isNewClaim && (await hasReachedWeeklyLimit(sql, claimant, subject, Number(time)));
   // With `due = 0` the task stops waiting for a claim, and can go to the masters.
   await sql.run(

@@ -35,8 +35,8 @@ export const saveParseTask = (
 ): Promise<void> => {
   const due = claimed && id !== null ? time + DAY_MS : 0;
   const evidence = [enclave, bare, claimed].map((part) => (part ? JSON.stringify(part) : null));
-  // The columns account, verdict, epoch, height, score, earned and over_limit are filled later.
-  const undecided = [null, null, null, null, null, null, null];
+  // The columns from `account` on are filled later.
+  const undecided = Array<null>(9).fill(null);
   return sql.append('parse_tasks', [
     [bare.task, subject, id, BigInt(time), byPerson, BigInt(due), ...evidence, ...undecided],
   ]);

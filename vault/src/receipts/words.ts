@@ -39,19 +39,28 @@ const knownValues = (attribute: string, { queryAttributes }: Catalogue): readonl
     return derivation.kind === 'boolean' || derivation.kind === 'values' ? derivation.values : [];
   });
 
-/** Finds the attribute's known values in the text, the longest first. */
-const occurrences = (text: string, attribute: string, catalogue: Catalogue): readonly Occurrence[] => {
+/** The catalogue's values for the texts of a receipt. */
+export type Vocabulary = Readonly<Record<'merchant' | 'city' | 'item', readonly string[]>>;
+
+export const vocabularyOf = (catalogue: Catalogue): Vocabulary => ({
+  merchant: knownValues('receipt.merchant', catalogue),
+  city: knownValues('receipt.city', catalogue),
+  item: knownValues('receipt.item', catalogue),
+});
+
+/** Finds the values in the text, the longest first. */
+const occurrences = (text: string, values: readonly string[]): readonly Occurrence[] => {
   const words = wordsOf(text);
-  return knownValues(attribute, catalogue)
+  return values
     .map((value) => ({ value, end: endOf(value, words) }))
     .filter(({ end }) => end >= 0)
     .toSorted((a, b) => b.value.length - a.value.length);
 };
 
 /** Finds a name: `LUCKINCOFFEE PTE LTD` is `Luckin Coffee`. */
-export const longestValueIn = (text: string, attribute: string, catalogue: Catalogue): string | undefined =>
-  occurrences(text, attribute, catalogue)[0]?.value;
+export const longestValueIn = (text: string, values: readonly string[]): string | undefined =>
+  occurrences(text, values)[0]?.value;
 
 /** Finds a kind. The last noun says what a thing is: `COFFEE MUG` is a `mug`. */
-export const lastValueIn = (text: string, attribute: string, catalogue: Catalogue): string | undefined =>
-  occurrences(text, attribute, catalogue).toSorted((a, b) => b.end - a.end)[0]?.value;
+export const lastValueIn = (text: string, values: readonly string[]): string | undefined =>
+  occurrences(text, values).toSorted((a, b) => b.end - a.end)[0]?.value;

@@ -199,6 +199,10 @@ export const Words = z
       .array(z.strictObject({ usage: z.string(), text: z.string(), digest: Hex32 }))
       .describe('The text to show before each grant.'),
     odds: z.string().describe('How well a partner can guess whether a named person is here.'),
+    vocabulary: z
+      .record(z.enum(['merchant', 'city', 'item']), z.array(z.string()).readonly())
+      .optional()
+      .describe("A receipt's text that contains one of these values is stored as that value."),
     policy: z.array(z.strictObject({ heading: z.string(), sentences: z.array(z.string()) })),
   })
   .meta({ description: 'What people call the columns of records, and the policy in force in sentences.' });
@@ -259,6 +263,7 @@ export const AuthorizationCode = z.strictObject({
   redirectUri: z.url({ protocol: /^https$/ }).max(512),
 });
 export const KeySession = z.strictObject({ token: z.string(), role: z.enum(['subject', 'producer']) });
+export const SignedOut = z.strictObject({});
 export const IdentityToken = z.strictObject({ token: z.string() });
 
 export const Erasure = z.strictObject({ confirm: z.literal('erase') });
@@ -305,6 +310,7 @@ export const components = {
   Correction: ReceiptCorrection,
   Audit,
   KeySession,
+  SignedOut,
   Wallet,
   WalletAction,
   PreparedTransaction,

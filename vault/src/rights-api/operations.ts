@@ -28,6 +28,7 @@ import {
   Offers,
   PublicKey,
   Service,
+  SignedOut,
   Uses,
   Words,
 } from './api.ts';
@@ -84,6 +85,14 @@ export const operations = {
     audience: 'subject',
     admitsProducers: true,
     reply: KeySession,
+  },
+  signOut: {
+    method: 'DELETE',
+    path: '/v1/session',
+    summary: "No longer accept this request's token",
+    audience: 'subject',
+    admitsProducers: true,
+    reply: SignedOut,
   },
   held: {
     method: 'GET',
@@ -220,7 +229,7 @@ export const operations = {
   removeKey: {
     method: 'DELETE',
     path: '/v1/keys/{publicKey}',
-    summary: 'No longer let a key sign for me',
+    summary: 'No longer let a key sign for me. A key cannot remove the last one',
     audience: 'subject',
     parameter: PublicKey,
     reply: Keys,

@@ -35,6 +35,7 @@ export const problems = {
     detail: 'Create your wallet first, so that this receipt can be paid for. Then store it again.',
   },
   VaultRetired: { status: 409, detail: 'This service is closing, and takes no new receipts.' },
+  LastKey: { status: 409, detail: 'This is your last key, and you need it to sign in. Add another key first.' },
   TooManyKeys: { status: 409, detail: 'No more keys fit. Remove one first.' },
   BodyTooLarge: { status: 413, detail: 'The body is larger than the API needs.' },
   MediaTypeUnsupported: { status: 415, detail: 'Send JSON, as application/json.' },
@@ -45,7 +46,7 @@ export const problems = {
   },
   ReceiptKnown: {
     status: 409,
-    detail: 'A receipt with this date, time and total is kept already. Remove one of the two.',
+    detail: 'It looks like a receipt that is stored already.',
   },
   TooManyDocuments: { status: 409, detail: 'No more receipts of this person fit. Remove old ones.' },
   PictureUnreadable: { status: 422, detail: 'The file is no picture or PDF that can be opened.' },

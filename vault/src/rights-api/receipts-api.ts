@@ -80,6 +80,10 @@ export const ReceiptCorrection = z
     city: name.optional(),
     total: cents,
     items: z.array(z.strictObject({ name, quantity: z.int().min(1), cents })).max(READING_LIMITS.items),
+    isAnotherPurchase: z
+      .boolean()
+      .optional()
+      .meta({ description: 'Keeps a receipt that was refused as `ReceiptKnown`. Only one of the two earns.' }),
   })
   .meta({ description: 'What the receipt says, as the person confirms it.' });
 export type ReceiptCorrection = z.infer<typeof ReceiptCorrection>;

@@ -3,6 +3,7 @@
  * responses.
  */
 import type { z } from 'zod';
+import { addressOf } from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
 import type { ConsentKind } from '@scs/protocol/resources';
 import { lastReportedHead } from '../masters/rollback-check.ts';
@@ -60,6 +61,8 @@ export interface ParsedRequest {
   readonly body: unknown;
   /** For a change of wallet: the accounts whose keys signed, beside the new one. */
   readonly signers?: readonly string[];
+  /** For the removal of a key: the key that signed the caller in, unless the issuer did. */
+  readonly callerKey?: string | undefined;
 }
 /** The limit on records shown per domain. The export has all of them. */
 const MAX_SHOWN_RECORDS = 100;
@@ -151,7 +154,7 @@ const forSubject = async (
   name: OperationName,
   context: RightsContext,
   subject: string,
-  { parameter, query, body, signers = [] }: ParsedRequest,
+  { parameter, query, body, signers = [], callerKey }: ParsedRequest,
 ): Promise<unknown> => {
   const { store, now } = context;
   switch (name) {
@@ -210,10 +213,16 @@ const forSubject = async (
       if (!added.ok) throw new RequestRefused(added.code);
       return keysAnswer(context, subject);
     }
-    case 'removeKey':
-      if (!(await store.removeKey({ subject, publicKey: parameter as string, by: 'subject' })))
-        throw new RequestRefused('NotFound');
+    case 'removeKey': {
+      // The issuer, or the key whose address is her name, signs her in without a listed key.
+      const sparesLast = callerKey !== undefined && addressOf(callerKey) !== subject;
+      const publicKey = parameter as string;
+      // A lane runs one request at a time, so two removals can't each count on the other's key.
+      const [first, ...others] = await readSubjectKeys(store, subject);
+      if (sparesLast && others.length === 0 && first?.publicKey === publicKey) throw new RequestRefused('LastKey');
+      if (!(await store.removeKey({ subject, publicKey, by: 'subject' }))) throw new RequestRefused('NotFound');
       return keysAnswer(context, subject);
+    }
     default:
       throw new RequestRefused('NotPermitted');
   }

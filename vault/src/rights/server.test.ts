@@ -118,8 +118,25 @@ test("C4: a key's session lasts twelve hours, can't renew itself, and ends with 
   now++;
   expect(await statusWith(first)).toBe(401);
   const second = await opened();
-  expect(await statusWith(second, { method: 'DELETE', path: `/v1/keys/${publicKey}` })).toBe(200);
+  const removal = { method: 'DELETE', path: `/v1/keys/${publicKey}` };
+  expect(await statusWith(second, removal)).toBe(409);
+  await as('ann', addKey('laptop'));
+  expect(await statusWith(second, removal)).toBe(200);
   expect(await statusWith(second)).toBe(401);
+});
+
+test("C4: signing out ends that session alone, by a key's token or the issuer's", async () => {
+  await as('ann', addKey('phone'));
+  const opened = async () =>
+    KeySession.parse((await byKey('phone', { method: 'POST', path: '/v1/session' })).json).token;
+  const [one, other, issued] = [await opened(), await opened(), await token({ sub: 'ann' })];
+  const ask = (session: string, sent: Sent) =>
+    send(server.port, { ...sent, headers: { authorization: `Bearer ${session}` } });
+  const signOut = { method: 'DELETE', path: '/v1/session' };
+  for (const session of [one, issued]) expect((await ask(session, signOut)).status).toBe(200);
+  const answers = await Promise.all([one, other, issued].map((session) => ask(session, { path: '/v1/keys' })));
+  expect(answers.map(({ status }) => status)).toEqual([401, 200, 401]);
+  expect((await byKey('phone', signOut)).status).toBe(403);
 });
 
 test('C4: what is held, who used it for what and when, and what is left of the budget', async () => {
@@ -269,7 +286,10 @@ test('C4: a key, once the subject let it, signs for them; each request once', as
   });
   expect((await as('bob', addKey('phone'))).json).toMatchObject({ code: 'KeyTaken' });
   expect((await as('bob', { method: 'DELETE', path: `/v1/keys/${publicKey}` })).status).toBe(404);
-  expect((await byKey('phone', { method: 'DELETE', path: `/v1/keys/${publicKey}` })).json).toEqual({ keys: [] });
+  expect((await byKey('phone', { method: 'DELETE', path: `/v1/keys/${publicKey}` })).json).toMatchObject({
+    code: 'LastKey',
+  });
+  expect((await as('ann', { method: 'DELETE', path: `/v1/keys/${publicKey}` })).json).toEqual({ keys: [] });
   expect((await byKey('phone', { path: '/v1/held' })).status).toBe(401);
 });
 

@@ -178,13 +178,18 @@ class RightsService {
     const parsed = parseRequest(route, search, headers['content-type'], body);
     if (addsKey) this.#authenticator.checkNewKey(received, NewKey.parse(parsed.body).publicKey);
     const signers = route.name === 'setAccount' ? this.#authenticator.signersOf(received) : [];
-    await this.#respond(response, { route, socket, received, caller, parsed: { ...parsed, signers } });
+    const callerKey = route.name === 'removeKey' ? this.#authenticator.keyOf(received) : undefined;
+    await this.#respond(response, { route, socket, received, caller, parsed: { ...parsed, signers, callerKey } });
   }
 
   async #respond(response: http.ServerResponse, admitted: AdmittedRequest): Promise<void> {
     const { socket, received, caller, parsed } = admitted;
     const { name, operation } = admitted.route;
     if (name === 'signIn') return this.#signIn(response, parsed.body, socket.remoteAddress ?? '');
+    if (name === 'signOut') {
+      this.#authenticator.endSession(received);
+      return this.#send(response, 200, jsonFile({}));
+    }
     // A restore can leave a subject's account without its name, and `recall` puts the name back. A
     // consent change skips this: it finds such an account itself, and a revocation must not wait.
     if (caller?.kind === 'subject' && name !== 'consent') await this.#options.store.recall(caller.subject);

@@ -3,6 +3,7 @@ import type { z } from 'zod';
 import { attributeLabelOf } from '@scs/protocol/catalogue';
 import { explainLimit, explainPolicy, firstPolicy, isPilot, oddsSentence, type Policy } from '@scs/protocol/governance';
 import { sharesNoise } from '@scs/protocol/plan';
+import { vocabularyOf } from '../receipts/words.ts';
 import type { Words } from '../rights-api/api.ts';
 import { noticesOf } from './notices.ts';
 import type { RightsContext } from './shapes.ts';
@@ -41,6 +42,7 @@ export const wordsAnswer = (context: RightsContext): WordsAnswer => {
     limit: [...explainLimit(enforced, now())],
     notices: noticesOf(store.vault, manifest, oddsSentence(enforced.policy, GUESS)),
     odds,
+    ...(manifest.receipts && { vocabulary: vocabularyOf(store.catalogue) }),
     policy: sections.map(({ heading, sentences }) => ({ heading, sentences: [...sentences] })),
   };
 };

@@ -314,6 +314,7 @@ export type ErrorCode =
   | 'LabelConstant'
   | 'LabelLeaks'
   | 'LabelsMissing'
+  | 'LastKey'
   | 'LeafMissing'
   | 'LocalOnly'
   | 'LogBehind'

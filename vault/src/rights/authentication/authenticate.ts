@@ -66,6 +66,9 @@ const signatureOf = (headers: IncomingHttpHeaders, signer: Signer): SignatureHea
   signature: splitHeader(headerText(headers['signature']))[signer],
 });
 
+const tokenIn = ({ authorization }: IncomingHttpHeaders): string | undefined =>
+  BEARER_TOKEN.exec(headerText(authorization))?.[1];
+
 /** The page's way to fetch a token does not decide which tokens count. */
 const trustIn = (rights: RightsSpec | undefined): object => ({ ...rights?.oidc, login: undefined });
 
@@ -104,8 +107,8 @@ export class Authenticator {
     if (callerSignature.signatureInput !== '' || callerSignature.signature !== '')
       return this.#authenticateSigned(request, callerSignature, hooks);
 
-    const token = BEARER_TOKEN.exec(headerText(headers.authorization))?.[1];
-    if (token === undefined) throw new RequestRefused('Unauthenticated');
+    const token = tokenIn(headers);
+    if (token === undefined || this.#sessions.hasEnded(token)) throw new RequestRefused('Unauthenticated');
     // The token is either a session of this Vault, which stands for a key, or the OIDC issuer's.
     const sessionKey = this.#sessions.publicKeyOf(token, this.#now());
     if (sessionKey) return this.#admitHolder(sessionKey, hooks);
@@ -150,6 +153,21 @@ export class Authenticator {
     const signer = this.#signerOf(request, signatureOf(request.headers, 'own'));
     if (!signer) throw new RequestRefused('NotPermitted', 'Only a request that a key has signed opens a session.');
     return this.#sessions.open(signer.publicKey, this.#now());
+  }
+
+  /** Ends the request's token. Call `authenticate` first. Throws RequestRefused for a signature. */
+  endSession({ headers }: ReceivedRequest): void {
+    const token = tokenIn(headers);
+    // A signed request's token was not checked, and may be somebody else's.
+    if (token === undefined || signatureOf(headers, 'own').signature !== '')
+      throw new RequestRefused('NotPermitted', 'Only a request with a token ends a session.');
+    this.#sessions.end(token);
+  }
+
+  /** Returns the key that signed the request or opened its session. Call `authenticate` first. */
+  keyOf(request: ReceivedRequest): string | undefined {
+    const signer = this.#signerOf(request, signatureOf(request.headers, 'own'));
+    return signer?.publicKey ?? this.#sessions.publicKeyOf(tokenIn(request.headers) ?? '', this.#now());
   }
 
   async #authenticateSigned(

@@ -1,5 +1,9 @@
 /** The tenth release's Vault in `testing/release-10a6ce59` keeps its twins, their decisions, and its receipts. */
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { utf8 } from '@scs/protocol/core';
+import { aReceipt, sure } from '@scs/protocol/testing/parse.ts';
+import { Receipts } from '../../receipts/receipts.ts';
+import { aCannedReader } from '../../testing/a-reading-vault.ts';
 import { aFolder } from '../../testing/a-store.ts';
 import {
   manifest,
@@ -47,6 +51,18 @@ describe.each([
   test('shows the same people, imports, running task, receipts and proofs', async () => {
     const now = { ...(await shownBy(vault.store)), ...(await shownToProducers(vault, PRODUCERS)) };
     expect(now).toMatchObject(withoutSentences(before));
+  });
+
+  test('K4: another picture of a stored receipt is recognised without its time, and earns nothing', async () => {
+    const receipts = new Receipts({ ...vault, digestKeyFile: PRODUCERS.digestKeyFile, now: Date.now });
+    const { time: _time, ...reading } = aReceipt({ total: sure(420) });
+    await aCannedReader({ ...vault, receipts }, () => reading);
+    const subject = 'Dora@example.org';
+    const { document } = await receipts.add({ subject, name: 'again.jpg', content: utf8('again') });
+    const confirmed = { date: '2025-12-31', total: 420, items: [] };
+    await expect(receipts.keep(subject, document, confirmed)).rejects.toThrow('ReceiptKnown');
+    const { reward } = await receipts.keep(subject, document, { ...confirmed, isAnotherPurchase: true });
+    expect(reward.message).toContain('earns once');
   });
 
   test('C4: revocations and the erasure still hold for each spelling that they reached', async () => {

@@ -75,7 +75,7 @@ import { WISHES_MIGRATION } from '../subjects/wishes-schema.ts';
  * - attachments: the files beside the journal's copy that hold a receipt or a name (B8).
  * - discarded_files: the documents and attachments whose files have yet to be deleted.
  * - receipts: the fields parsed from document `id`. `reading` and `nonce` open the commitment of
- *   its task.
+ *   its task. Nothing reads `purchase`, but attachments of formats 8 to 10 name it.
  * - parse_tasks: the evidence of each parse, the masters' verdict, and its reward (K4).
  * - receipt_files: keyed hashes of the files already parsed from the enterprise's folders.
  * - record_removals: the subjects who lost records at a version of the domain, until the segments
@@ -292,6 +292,7 @@ export const migrations = [
   WHO_COUNTS_MIGRATION,
   // Format 11
   WISHES_MIGRATION,
+  ['ALTER TABLE parse_tasks ADD COLUMN repeats VARCHAR', 'ALTER TABLE parse_tasks ADD COLUMN removed_purchase VARCHAR'],
 ] as const;
 
 type Statement = (typeof migrations)[number][number];

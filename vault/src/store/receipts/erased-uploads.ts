@@ -8,8 +8,9 @@ export const Uploads = z.array(z.object({ time: z.bigint(), rewarded: z.boolean(
 type Uploads = z.infer<typeof Uploads>;
 
 /** A claim that awaits its score counts as rewarded. So does a removed receipt that had one. */
-const PRESENT = `SELECT time, coalesce(score > 0, false) OR (verdict IS NULL AND account IS NOT NULL AND claimed IS NOT NULL) AS rewarded
-  FROM parse_tasks WHERE subject = $subject::BIGINT AND by_person`;
+export const IS_REWARDED =
+  '(coalesce(score > 0, false) OR (verdict IS NULL AND account IS NOT NULL AND claimed IS NOT NULL))';
+const PRESENT = `SELECT time, ${IS_REWARDED} AS rewarded FROM parse_tasks WHERE subject = $subject::BIGINT AND by_person`;
 /** Selects the uploads that count towards the limits of `$subject`. */
 export const UPLOADS = `(${PRESENT} UNION ALL SELECT time, rewarded FROM erased_uploads WHERE subject = $subject::BIGINT)`;
 

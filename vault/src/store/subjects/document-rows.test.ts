@@ -95,17 +95,21 @@ test("C4: content is withdrawn by its subject's removal or erasure, until it com
 });
 
 test.each([
-  [0, '1 null null 0'],
-  [1, '1 null claim 0'],
-])('C4, K4: a receipt with the score %i goes with its records and its reward', async (score, task) => {
-  await insert({
-    documents: documents(1, 2),
-    receipts: [2, 1].map(receipt).join(),
-    [`${PARSED} (subject, producer, "import/id")`]: '(1, 1, -1), (1, 1, -2), (1, 1, 1)',
-    'parse_tasks (task, subject, id, time, by_person, due, bare, claimed, account, score)': `SELECT 't', 1, id, 0, true, 9, '', 'claim', '0xa', ${score} FROM receipts`,
-  });
-  await dropDocument(sql, 1n, 'd1');
-  expect(await lines('SELECT id FROM documents UNION ALL SELECT id FROM receipts')).toEqual(['2', '2']);
-  expect(await lines(`SELECT "import/id" FROM ${PARSED}`)).toEqual(['-2', '1']);
-  expect(await lines('SELECT id, account, claimed, due FROM parse_tasks')).toEqual([task, '2 0xa claim 9']);
-});
+  ['a person', true, 'NULL', '1 0xa claim 0'],
+  ['the enterprise', false, 'NULL', '1 null null 0'],
+  ['the enterprise, once it is scored,', false, '1', '1 null claim 0'],
+])(
+  'C4, K4: a receipt of %s goes with its records, and only a person keeps its reward',
+  async (_, byPerson, score, task) => {
+    await insert({
+      documents: documents(1, 2),
+      receipts: [2, 1].map(receipt).join(),
+      [`${PARSED} (subject, producer, "import/id")`]: '(1, 1, -1), (1, 1, -2), (1, 1, 1)',
+      'parse_tasks (task, subject, id, time, by_person, due, bare, claimed, account, score)': `SELECT 't', 1, id, 0, ${byPerson}, 9, '', 'claim', '0xa', ${score} FROM receipts`,
+    });
+    await dropDocument(sql, 1n, 'd1');
+    expect(await lines('SELECT id FROM documents UNION ALL SELECT id FROM receipts')).toEqual(['2', '2']);
+    expect(await lines(`SELECT "import/id" FROM ${PARSED}`)).toEqual(['-2', '1']);
+    expect(await lines('SELECT id, account, claimed, due FROM parse_tasks')).toEqual([task, '2 0xa claim 9']);
+  },
+);

@@ -24,7 +24,7 @@ export const dropReceiptRecords = async (sql: Sql, id: bigint): Promise<void> =>
 };
 
 /**
- * Also deletes the document's receipt, its records and any reward that is not final yet.
+ * Also deletes the document's receipt and its records.
  * Returns the receipt's ID if it had records.
  */
 export const dropDocument = async (sql: Sql, account: bigint, document: string): Promise<bigint | undefined> => {
@@ -38,9 +38,11 @@ export const dropDocument = async (sql: Sql, account: bigint, document: string):
   const id = receipt['id'] as bigint;
   await dropReceiptRecords(sql, id);
   await sql.run('DELETE FROM receipts WHERE id = $id::BIGINT', { id });
-  // A scored claim remains, as in the masters' log, so that the same receipt cannot earn twice.
+  // A person keeps her reward, which another picture could not earn again. The enterprise loses one
+  // that is not final. A scored claim remains in any case, as in the masters' log.
   await sql.run(
-    'UPDATE parse_tasks SET account = NULL, claimed = if(score > 0, claimed, NULL), due = 0 WHERE id = $id::BIGINT',
+    `UPDATE parse_tasks SET account = if(by_person, account, NULL), due = 0,
+       claimed = if(score > 0 OR (by_person AND account IS NOT NULL), claimed, NULL) WHERE id = $id::BIGINT`,
     { id },
   );
   return receipt['state'] === 'kept' ? id : undefined;

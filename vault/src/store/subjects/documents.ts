@@ -13,6 +13,8 @@ import { MAX_DOCUMENT_BYTES } from './document-size.ts';
 import { appendJournal } from '../journaling/table.ts';
 import { hasRecordKey, type RecordName } from '../imports/record-keys.ts';
 import { encryptFile, newFileId } from '../personal-files.ts';
+import { IS_REWARDED } from '../receipts/erased-uploads.ts';
+import { hashedPurchase, purchasesOf } from '../receipts/purchases.ts';
 import { openSealed } from '../snapshots/sealed-file.ts';
 import { subjectId } from './subjects.ts';
 import type { VaultStore } from '../vault-store.ts';
@@ -124,9 +126,15 @@ export const removeDocument = async (store: VaultStore, subject: string, documen
   const removed = await store.write('document', async (sql) => {
     const account = await subjectId(sql, subject);
     if (account === undefined || (await documentIds(sql, account, document)).length === 0) return false;
+    const purchases = await purchasesOf(sql, account);
     const receipt = await dropDocument(sql, account, document);
     await appendJournal(sql, 'document', { account, document, added: false });
-    if (receipt !== undefined) await store.attach(sql, account, receipt);
+    if (receipt === undefined) return true;
+    const { purchase } = purchases.find(({ id }) => id === receipt)!;
+    await sql.run(`UPDATE parse_tasks SET removed_purchase = $purchase WHERE id = ${receipt} AND ${IS_REWARDED}`, {
+      purchase: JSON.stringify(hashedPurchase(purchase, account, store.keys.subjectKey)),
+    });
+    await store.attach(sql, account, receipt);
     return true;
   });
   if (removed) await store.deleteDiscardedFiles();

@@ -8,7 +8,6 @@ import { documentsOf, type StoredDocument } from './documents.ts';
 import { featuresOf, type SubjectFeatures } from '../snapshots/features.ts';
 import { keysOf, type SubjectKey } from './subject-keys.ts';
 import {
-  ACCESSES,
   accessOf,
   subjectViewColumns,
   grantedOf,
@@ -18,7 +17,7 @@ import {
   consentHistoryEntryOf,
   spendingsOf,
   useOf,
-  USES,
+  OWN_LOG,
   type DomainRecords,
   type SubjectConsents,
   type SubjectRecord,
@@ -91,8 +90,8 @@ export const openSubjectExport = async (
     const keep = (table: string, select: string, order: string): Promise<void> =>
       sql.run(`CREATE TEMP TABLE ${table} AS ${select} ORDER BY ${order}`, { id });
     await keep('history', HISTORY, 'time');
-    await keep('uses', USES, 'number');
-    await keep('accesses', ACCESSES, 'time');
+    await keep('uses', OWN_LOG.uses, 'number');
+    await keep('accesses', OWN_LOG.accesses, 'time');
     await keep('readings', RECEIPTS, 'ALL');
     const totals: bigint[] = [];
     for (const [i, domain] of domains.entries()) {

@@ -199,10 +199,19 @@ export const USE_COLUMNS = `r.id AS number, r.task, r.domain, r.usage, r.submitt
   ${accessTimeSql('opened')} AS opened_at, ${accessTimeSql('released')} AS released_at`;
 
 /** Selects the tasks that charge account `$id`. A `released` reservation gave its budget back. */
-export const USES = `SELECT ${USE_COLUMNS} FROM reservations r JOIN ${CHARGING_RESERVATIONS} s ON s.reservation = r.id
+const USES = `SELECT ${USE_COLUMNS} FROM reservations r JOIN ${CHARGING_RESERVATIONS} s ON s.reservation = r.id
   WHERE r.state <> 'released'`;
-export const ACCESSES =
-  'SELECT time, what, "by" FROM access WHERE account = $id::BIGINT OR (account IS NULL AND task IS NULL)';
+const accessesAfter = (time: string): string =>
+  `SELECT time, what, "by" FROM access WHERE (account = $id::BIGINT AND time > ${time}) OR (account IS NULL AND task IS NULL)`;
+const atLastErasure = (column: 'reservation' | 'time'): string =>
+  `(SELECT coalesce(max(e.${column}), -1) FROM erasures e WHERE e.id = $id::BIGINT)`;
+/** The owner accounts for every charge of a budget, which an erasure does not reset. */
+const WHOLE_LOG = { uses: USES, accesses: accessesAfter('-1') };
+/** A person who returns after her erasure sees only what has followed it. */
+export const OWN_LOG = {
+  uses: `${USES} AND r.id > ${atLastErasure('reservation')}`,
+  accesses: accessesAfter(atLastErasure('time')),
+};
 export const accessOf = (row: Row): SubjectUses['accesses'][number] => ({
   time: timeOf(row['time'])!,
   what: String(row['what']),
@@ -219,10 +228,10 @@ export const spendingsOf = async (sql: Sql, id: bigint): Promise<SubjectUses['sp
     };
   });
 };
-const usesOf = async (sql: Sql, id: bigint): Promise<SubjectUses> => ({
-  uses: (await sql.rows(latestRowsSql(USES, 'number'), { id })).map(useOf),
+const usesOf = async (sql: Sql, id: bigint, log = OWN_LOG): Promise<SubjectUses> => ({
+  uses: (await sql.rows(latestRowsSql(log.uses, 'number'), { id })).map(useOf),
   spendings: await spendingsOf(sql, id),
-  accesses: (await sql.rows(latestRowsSql(ACCESSES, 'time'), { id })).map(accessOf),
+  accesses: (await sql.rows(latestRowsSql(log.accesses, 'time'), { id })).map(accessOf),
 });
 
 /**
@@ -289,7 +298,7 @@ const truncatedNames = (
 export const readSubjectView = (store: VaultStore, subject: string): Promise<SubjectView | undefined> =>
   readForSubject<SubjectView | undefined>('subject', { store, subject }, undefined, async (sql, id) => {
     const held = await recordsOf(sql, store, id, MAX_RECORDS);
-    const { uses, accesses } = await usesOf(sql, id);
+    const { uses, accesses } = await usesOf(sql, id, WHOLE_LOG);
     const { consents, history } = await consentsOf(sql, id);
     const records = Object.fromEntries(held.map((holding) => [holding.domain, holding.records]));
     const cut = truncatedNames(held, { history, uses, accesses });
