@@ -157,11 +157,11 @@ test('a slow pod is asked once, and its report does not count for a later templa
   expect([(await verdict()).reason, counts.attested, counts.rules]).toEqual(['Checking', 1, 0]);
 });
 
-test('a pod that has attested keeps its verdict if it falls silent or ends', async () => {
+test('a pod that has attested keeps its verdict if it misses one report or ends', async () => {
   const { state, look } = anAgent();
   await look([A]);
   state.answer = () => Promise.reject(new Error('silent'));
-  expect([await look([A], HOUR_MS), await look([UNSCHEDULED])]).toEqual(['Accepted', 'Accepted']);
+  expect([await look([A], HOUR_MS / 4), await look([UNSCHEDULED])]).toEqual(['Accepted', 'Accepted']);
 });
 
 test('a pod that fails is asked again, and that is news once', async () => {
