@@ -261,7 +261,7 @@ test('the observer hears how long a key keeps failing, whatever the other keys d
   const failingAfter = async (key: string): Promise<number | undefined> => {
     queue.add(key);
     await settle();
-    await clock.advance(8000);
+    clock.advance(8000);
     await settle();
     return failingMs.at(-1);
   };
