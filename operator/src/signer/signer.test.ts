@@ -2,6 +2,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { Registry } from 'prom-client';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { ScsError } from '@scs/client/core';
 import { DAY_MS } from '@scs/protocol/core';
 import type { LivenessCheck, ReadinessCheck } from '../kube/health.ts';
 import { runSigner } from './signer.ts';
@@ -88,6 +89,24 @@ test('an answer is delivered while more Tasks wait to be signed than there are w
   planned.resolve();
   await turn();
   expect(signer.masters.signatures).toBe(20);
+});
+
+test('due schedules that cannot be quoted do not wake each other for ever', async () => {
+  const signer = new TestSigner({ SCS_MAX_EPSILON_PER_DAY: undefined, SCS_MAX_FEE_PER_DAY: '9999' });
+  const { pass } = await start(signer);
+  const names = ['a', 'b', 'c'];
+  for (const name of names) signer.apply({ ...SHORT, schedule: '@daily' }, name);
+  await turn();
+  signer.masters.show(COMPLETED);
+  await pass(1);
+
+  // Later quotes succeed, so that a loop would end.
+  const quote = vi.spyOn(signer.masters, 'quote');
+  for (let count = 0; count < 100; count++) quote.mockRejectedValueOnce(new ScsError('QuorumUnreachable', 'Too few.'));
+  signer.clock.advance(DAY_MS);
+  await turn();
+  expect(names.map((name) => signer.shown(name))).toEqual(names.map(() => 'Stalled QuorumUnreachable'));
+  expect(quote.mock.calls.length).toBeLessThan(20);
 });
 
 test('it leaves signed Tasks and other namespaces alone', async () => {

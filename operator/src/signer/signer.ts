@@ -117,9 +117,7 @@ export const runSigner = async (
     logger,
     reconcile: (name) => {
       const task = tasks.get(config.taskNamespace, name);
-      return reconcileTask(context, name, task && isAsked(task) ? task : undefined).finally(() =>
-        context.turns.pass(name),
-      );
+      return reconcileTask(context, name, task && isAsked(task) ? task : undefined);
     },
   });
   const tasks: Informer<AppliedTask> = startInformer<AppliedTask>({

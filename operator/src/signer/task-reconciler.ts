@@ -121,12 +121,7 @@ const deleteSteps = async ({ masters }: SignerContext, own: readonly QuestionRec
   }
 };
 
-/** `task` is the unsigned Task of that name, if one exists. Throws what a retry may fix. */
-export const reconcileTask = async (
-  context: SignerContext,
-  name: string,
-  task: AppliedTask | undefined,
-): Promise<Requeue> => {
+const reconcile = async (context: SignerContext, name: string, task: AppliedTask | undefined): Promise<Requeue> => {
   context.finished.delete(name);
   if (!task) {
     await reconcileDeleted(context, name);
@@ -157,3 +152,7 @@ export const reconcileTask = async (
   if (type === 'checkInTurns') context.finished.add(name);
   return requeue;
 };
+
+/** `task` is the unsigned Task of that name, if one exists. Throws what a retry may fix. */
+export const reconcileTask: typeof reconcile = (context, name, task) =>
+  reconcile(context, name, task).finally(() => context.turns.pass(name));

@@ -16,18 +16,19 @@ export class Turns {
     this.#wake = wake;
   }
 
-  /** Throws NotItsTurn if another Task has the turn. */
+  /**
+   * Throws NotItsTurn if another Task has the turn. A Task whose work fails keeps it until its reconcile ends.
+   * Two refused schedules would otherwise queue again for their reviews, and wake each other for ever.
+   */
   async run<T>(name: string, work: () => Promise<T>): Promise<T> {
     if (this.#holder !== undefined && this.#holder !== name) {
       this.#waiting.add(name);
       throw new NotItsTurn();
     }
     this.#holder = name;
-    try {
-      return await work();
-    } finally {
-      this.pass(name);
-    }
+    const result = await work();
+    this.pass(name);
+    return result;
   }
 
   /** Call it after each reconcile. A woken Task may no longer need its turn, and would keep it forever. */
