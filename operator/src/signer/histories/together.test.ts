@@ -1,7 +1,8 @@
 /** Questions that are applied at once, as by one sync from Git. Their steps interleave. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { ScsError } from '@scs/client/core';
 import { DAY_MS } from '@scs/protocol/core';
+import { ApiError } from '../../kube/errors.ts';
 import { COMPLETED, WHOLE } from '../testing/fake-masters.ts';
 import { SHORT, SUM, TestSigner } from '../testing/test-signer.ts';
 
@@ -104,6 +105,30 @@ test("a new run does not take over the hold of last period's, which never ended"
   await signer.after(7 * DAY_MS);
   expect([signer.shown(), paidBy(signer, 'buyers')]).toEqual(['Reconciling ScheduleLimitReached', 0.09 * WHOLE]);
 });
+
+test("last period's run, which never ended, holds nothing while the next waits for budget", async () => {
+  const signer = aSigner();
+  await signer.ask({ ...SHORT, ...SUM, schedule: WEEKLY, privacy: { budget: '45%' } });
+  signer.masters.show(COMPLETED);
+  expect(await signer.after(7 * DAY_MS)).toBe('Reconciling ScheduleLimitReached');
+  signer.masters.spentOutside = 0.3 * WHOLE;
+  await signer.ask({ ...SHORT, privacy: { budget: '40%' } }, 'other');
+  expect(signer.task('other')!.status).toMatchObject({ reason: 'Submitted' });
+});
+
+test.for([new TypeError('a bug'), new ApiError('Conflict', 409, 'The Task has changed.')])(
+  'a new schedule whose quote fails with %s stops no other',
+  async (error) => {
+    const signer = aSigner();
+    const quote = signer.masters.quote.bind(signer.masters);
+    vi.spyOn(signer.masters, 'quote').mockImplementation((task, record) =>
+      task.metadata.name === 'bad' ? Promise.reject(error) : quote(task, record),
+    );
+    signer.apply({ ...SHORT, schedule: WEEKLY }, 'bad');
+    await inRounds(signer, applyMany(signer, 1, { schedule: WEEKLY }));
+    expect(signer.shown('report-0')).toBe(READY);
+  },
+);
 
 test('a schedule that anybody may have written takes no room', async () => {
   const signer = aSigner();

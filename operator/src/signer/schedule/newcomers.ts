@@ -2,7 +2,6 @@
  * Quotes the schedules that are applied, and have not yet had their turn. Without them, the first report of one sync
  * would take a share as if it were alone.
  */
-import { ScsError } from '@scs/client/core';
 import { namesBudget, timingOf, type AppliedTask } from '../applied-task.ts';
 import type { SignerContext } from '../context.ts';
 import { newRecord } from '../decide.ts';
@@ -34,9 +33,10 @@ const tryQuote = async (context: SignerContext, task: AppliedTask): Promise<Quot
     if ((await context.records.all()).some(({ id, steps }) => id === record.id && steps.length > 0)) return undefined;
     const quote = await context.masters.quote(task, record);
     return quote.obstacle ? undefined : quotedFrom(task, record, quote);
-  } catch (error) {
-    if (error instanceof ScsError) return undefined;
-    throw error;
+  } catch {
+    // Its error would otherwise show in the status of the Task that has the turn.
+    context.signal.throwIfAborted();
+    return undefined;
   }
 };
 

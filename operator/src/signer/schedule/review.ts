@@ -35,7 +35,7 @@ export const allocationFor = async (
     stored: (await context.pools.all())[usage],
     quoted: quotedFrom(task, record, quote),
     newcomers: newcomers.filter(({ budget }) => budget.usage === usage),
-    holds: holdsOf(current, context.tasks()).filter((hold) => hold.usage === usage),
+    holds: holdsOf(current, context.tasks(), context.clock.now()).filter((hold) => hold.usage === usage),
     limits: context.config.limits,
     nowMs: context.clock.now(),
   });

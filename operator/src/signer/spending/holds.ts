@@ -1,6 +1,8 @@
 /** The budget that begun runs still need. It counts as spent, so that no run pays for a first step and then waits. */
 import { Delay, isShownStalled, type AppliedTask } from '../applied-task.ts';
 import { isRecordOf, type Budget, type QuestionRecord } from '../records.ts';
+import { nextRunOf } from '../schedule/timetable.ts';
+import { isStale } from '../steps.ts';
 import { microRhoOf, paidSteps } from './ledger.ts';
 import { shareOfBudget, shareText } from './limits.ts';
 
@@ -18,10 +20,17 @@ const holdOf = (record: QuestionRecord): Hold[] => {
   return [{ record, usage: budget.usage, microRho: Math.max(0, quote.microRho - microRhoOf(paid)) }];
 };
 
+/** The record keeps such a run until the next one is signed, which may wait for the renewal. */
+const givesWayToNextRun = (record: QuestionRecord, nowMs: number): boolean => {
+  const last = record.steps.at(-1)!;
+  return (nextRunOf(record, nowMs) ?? Infinity) <= nowMs && (last.failure !== undefined || isStale(last, nowMs));
+};
+
 /** A run holds nothing once its Task is edited, deleted or stalled, because it may never go on. */
-export const holdsOf = (records: readonly QuestionRecord[], tasks: readonly AppliedTask[]): Hold[] =>
+export const holdsOf = (records: readonly QuestionRecord[], tasks: readonly AppliedTask[], nowMs: number): Hold[] =>
   records
     .flatMap(holdOf)
+    .filter(({ record }) => !givesWayToNextRun(record, nowMs))
     .filter(({ record }) => tasks.some((task) => isRecordOf(task, record) && !isShownStalled(task)));
 
 const MAX_NAMED = 5;

@@ -83,7 +83,8 @@ const termsOf = async (context: SignerContext, task: AppliedTask, record: Questi
   const { id, steps, failingSinceMs } = record;
   const all = await records.all();
   const hasRivals =
-    claimsOf(all, record, clock.now()).length > 0 || (steps.length === 0 && holdsOf(all, context.tasks()).length > 0);
+    claimsOf(all, record, clock.now()).length > 0 ||
+    (steps.length === 0 && holdsOf(all, context.tasks(), clock.now()).length > 0);
   const mayLower = steps.length === 0 && !namesBudget(task);
   const begunWith = steps.length > 0 ? record.maxMicroRho : undefined;
   if (!hasRivals && !mayLower && failingSinceMs === undefined) return { maxMicroRho: begunWith };
