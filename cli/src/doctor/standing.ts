@@ -108,6 +108,8 @@ export const groupStanding = (metrics: readonly MasterMetricValues[]): HealthSta
 const HEALTH_CONDITIONS = ['Ready', 'MastersUncontested', 'ManifestApplied', 'EnclavesStart'];
 /** A Vault that shows one of these conditions needs its owner. */
 const OWNER_CONDITIONS = ['TablesAccepted', 'PolicyAccepted', 'ColumnsSupplied', 'VolumesSized'];
+/** So does one whose EnclavesAccepted has one of these reasons. */
+const OWNER_REASONS = ['StartReportOverdue', 'FirmwareUpdateDue'];
 
 /** Sums up a Vault by its first failing condition, or else by one that needs its owner. */
 export const vaultStanding = ({ metadata, status }: ShownVault, now: number): HealthStatus => {
@@ -117,7 +119,7 @@ export const vaultStanding = ({ metadata, status }: ShownVault, now: number): He
   const refused = conditions.find((condition) => condition.type === 'EnclavesAccepted' && condition.status === 'False');
   const failing = healthConditions.find((condition) => condition.status !== 'True') ?? refused;
   const ownerAction = conditions.find(
-    ({ type, reason }) => OWNER_CONDITIONS.includes(type) || reason === 'StartReportOverdue',
+    ({ type, reason }) => OWNER_CONDITIONS.includes(type) || OWNER_REASONS.some((one) => one === reason),
   );
 
   const name = `${metadata.namespace}/${metadata.name}`;
