@@ -3,7 +3,7 @@ import type { StudyResult } from '@scs/client/study';
 import { EMPTY } from './cells.ts';
 import { markup, type Content, type Markup } from './markup.ts';
 import { REHEARSAL_MARK, type Cell, type Picture, type Row, type Table } from './section.ts';
-import { svgElement } from './svg.ts';
+import { pictureElement } from './svg.ts';
 
 /** A longer table may break across pages. */
 const UNBROKEN_ROWS = 14;
@@ -62,8 +62,11 @@ export const exhibitElement = (exhibit: Table | Picture, { rehearsal }: StudyRes
   const attributes = isLong ? markup` class="long"` : '';
   const mark = rehearsal ? markup`<span class="mark">${REHEARSAL_MARK}</span> ` : '';
   const caption = title ? markup`<b>${title}.</b> ${exhibit.caption}` : markup`<b>${exhibit.caption}</b>`;
-  const body = 'svg' in exhibit ? svgElement(exhibit.svg, exhibit.caption) : tableElement(exhibit);
+  const body =
+    'svg' in exhibit
+      ? pictureElement(exhibit.svg, exhibit.caption)
+      : markup`<div class="wide" tabindex="0">${tableElement(exhibit)}</div>`;
   return markup`<figure${attributes}><figcaption>${mark}${caption}</figcaption>
-<div class="wide" tabindex="0">${body}</div>
+${body}
 <p class="notes">${exhibit.notes.join(' ')}</p></figure>\n`;
 };

@@ -63,7 +63,7 @@ test('the report begins with a sentence and a chart for each effect, and has a w
     expect.stringMatching(/higher with each further unit of “Age, years”: odds ratio 1\.0[567]/),
     'Adjusted for “Sex” and “M”.',
   ]);
-  expect(textsIn(files, 'article svg')).toHaveLength(3);
+  expect(textsIn(files, 'article svg:first-child')).toHaveLength(3);
   expect([textsIn(files, 'li'), textsIn(files, '#finding-adjusted li')].flat()).toEqual([
     'M did not answer.',
     'M did not answer.',
@@ -79,7 +79,7 @@ test('a mark of bias stands beside its number in the sentence, the chart, the ta
     ...study,
     steps: [{ ...step, answer: { ...step.answer, statistics: { ...statistics, coefficients } } }],
   });
-  for (const selector of ['article p', 'article svg', 'td'])
+  for (const selector of ['article p', 'article svg:first-child', 'article svg + svg', 'td'])
     expect(textsIn(written, selector).filter((text) => text.includes('may be biased'))).toHaveLength(1);
   expect(written['adjusted.csv']!.match(/^.*noise_only,1/gm)).toEqual(['age,,,noise_only,1']);
 });
@@ -159,7 +159,7 @@ test('groups of 0 and 1 name their column, and a mean height keeps a decimal', (
 
 test('the flow chart counts each criterion in order', () => {
   expect(
-    selected(files['report.html'], '#step-flow text')
+    selected(files['report.html'], '#step-flow svg:first-child text')
       .map((text) => text.textContent)
       .join('|'),
   ).toBe(

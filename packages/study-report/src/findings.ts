@@ -4,7 +4,7 @@ import { capitalizeFirst, plotOptions } from '@scs/console/figures';
 import { intervalCell } from './cells.ts';
 import { markup, type Markup } from './markup.ts';
 import type { Finding, Findings, Picture } from './section.ts';
-import { plotted, WIDTH } from './svg.ts';
+import { inBothWidths, plotted, WIDTH } from './svg.ts';
 
 const directionOf = ({ low, high }: Estimate, isRatio: boolean): 'higher' | 'lower' | undefined => {
   const neutral = isRatio ? 1 : 0;
@@ -49,8 +49,12 @@ export const chartOf = ({ subject, measure, unit, isRatio, items, notes }: Findi
     span: estimate && isBounded(estimate) ? estimate : undefined,
   }));
   if (!effects.some(({ span }) => span)) return undefined;
-  // All kinds of ratio have the same logarithmic axis.
-  const options = plotOptions({ measure: isRatio ? 'rate ratio' : 'coefficient', effects }, WIDTH);
-  const label = `${capitalizeFirst(measure)}${unit ? `, ${unit}` : ''}, with its 95 % confidence interval`;
-  return { caption: `${subject}: ${measure}`, svg: plotted({ ...options, x: { ...options.x, label } }), notes };
+  const label = `${capitalizeFirst(measure)}${unit ? `, ${unit}` : ''}`;
+  const svg = inBothWidths((width) => {
+    // All kinds of ratio have the same logarithmic axis.
+    const options = plotOptions({ measure: isRatio ? 'rate ratio' : 'coefficient', effects }, width);
+    const interval = width === WIDTH ? 'with its 95 % confidence interval' : '95 % CI';
+    return plotted({ ...options, x: { ...options.x, label: `${label}, ${interval}` } });
+  });
+  return { caption: `${subject}: ${measure}`, svg, notes };
 };

@@ -13,7 +13,7 @@ import { lossText, methodsOf } from './methods.ts';
 import { budgetTable, repeatsTable } from './overview.ts';
 import { REHEARSAL_MARK, type Picture, type ReportedStep, type Table } from './section.ts';
 import { styleSheet } from './style.ts';
-import { svgElement } from './svg.ts';
+import { pictureElement } from './svg.ts';
 
 const POLICY = "default-src 'none'; style-src 'unsafe-inline'";
 const DAY = new Intl.DateTimeFormat('en-GB', { dateStyle: 'long', timeZone: 'UTC' });
@@ -59,7 +59,7 @@ const findingElement = (reported: ReportedStep): Content => {
     ? findings.items.map((item) => markup`<p>${sentenceOf(findings, item)}</p>`)
     : markup`<p>This step gave no result that can be trusted.</p>`;
   const chart = isTrusted ? chartOf(findings) : undefined;
-  const picture = chart && markup`<div class="wide" tabindex="0">${svgElement(chart.svg, chart.caption)}</div>`;
+  const picture = chart && pictureElement(chart.svg, chart.caption);
   const hasNotes = isTrusted && findings.notes.length > 0;
   const notes = hasNotes && markup`<p class="notes">${findings.notes.join(' ')}</p>`;
   return markup`<article id="finding-${step.name}"><h3><a href="#step-${step.name}">${step.title}</a></h3>

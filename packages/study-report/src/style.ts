@@ -38,7 +38,8 @@ figure { margin: 1em 0 1.6em; }
 figcaption { margin-bottom: 0.6em; font-size: 0.8rem; }
 figcaption .mark { float: right; margin-left: 1em; }
 .wide { overflow-x: auto; clear: both; }
-svg { display: block; width: 100%; min-width: 520px; height: auto; }
+svg { display: block; clear: both; width: 100%; height: auto; }
+.picture > svg + svg { display: none; }
 table { width: 100%; border-collapse: collapse; border-block: 1.5px solid; font-size: 0.78rem; line-height: 1.3;
   font-variant-numeric: tabular-nums; }
 th, td { padding: 0.36em 0.6em; text-align: right; vertical-align: baseline; }
@@ -63,6 +64,10 @@ pre { padding: 12px 14px; background: #f6f6f9; white-space: pre-wrap; }
 @media screen and (max-width: 860px) {
   main { margin: 0; padding: 24px 16px; }
   td { white-space: nowrap; }
+}
+@media screen and (max-width: 560px) {
+  .picture > svg:not(:last-child) { display: none; }
+  .picture > svg + svg { display: block; }
 }
 @page { margin: 20mm 18mm; @bottom-center { content: counter(page) ' / ' counter(pages); font: 8pt ${SANS}; } }
 @media print {

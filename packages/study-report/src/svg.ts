@@ -7,6 +7,8 @@ import { markup, printable, type Content, type Markup } from './markup.ts';
 import { INK, SANS, WARNING_INK } from './style.ts';
 
 export const WIDTH = 720;
+/** The width of the page's text on a phone. */
+export const NARROW_WIDTH = 340;
 export const LINE_PX = 18;
 const PADDING = 20;
 
@@ -14,6 +16,8 @@ export interface Svg {
   readonly height: number;
   /** Its texts are centred, unless they say otherwise. */
   readonly content: Content;
+  /** The same figure for a phone, where this one would be cut off or too small to read. */
+  readonly narrow?: Svg;
 }
 
 /**
@@ -35,7 +39,9 @@ export const plotted = (options: PlotOptions): Svg => {
   return { height: Number(chart.getAttribute('height')), content: { source } };
 };
 
-export const drawn = (drawing: Drawing): Svg => plotted(plotOptions(drawing, WIDTH));
+export const inBothWidths = (draw: (width: number) => Svg): Svg => ({ ...draw(WIDTH), narrow: draw(NARROW_WIDTH) });
+
+export const drawn = (drawing: Drawing): Svg => inBothWidths((width) => plotted(plotOptions(drawing, width)));
 
 /**
  * Breaks a text into lines of about `px`, at spaces where possible. SVG wraps no text by itself.
@@ -63,6 +69,10 @@ export const svgElement = ({ height, content }: Svg, label: string, width = WIDT
   markup`<svg xmlns="http://www.w3.org/2000/svg" role="img" aria-label="${label}" width="${width}" height="${height}"
 viewBox="0 0 ${width} ${height}" color="${INK}" fill="currentColor" font-family="${SANS}" font-size="13"
 text-anchor="middle">${content}</svg>`;
+
+/** The style sheet shows one of the two widths. */
+export const pictureElement = (svg: Svg, label: string): Markup =>
+  markup`<div class="picture">${svgElement(svg, label)}${svg.narrow && svgElement(svg.narrow, label, NARROW_WIDTH)}</div>`;
 
 interface Frame {
   readonly title: string;

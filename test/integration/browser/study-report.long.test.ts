@@ -1,4 +1,5 @@
 /** A study's report and figures, as a real browser reads them. */
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Browser } from 'playwright-core';
 import { reportFiles, type ReportFile } from '@scs/study-report/internal/files.ts';
@@ -24,6 +25,19 @@ test('the report loads nothing, suits a screen reader, and fits a phone and a sh
   await page.emulateMedia({ media: 'print' });
   await page.setViewportSize({ width: 657, height: 970 });
   expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(657);
+});
+
+test('on a phone, each chart has all its texts on the screen, large enough to read', async () => {
+  const page = await browser.newPage({ offline: true, viewport: { width: 375, height: 800 } });
+  await page.setContent(files[0]!.content);
+  const pictures = process.env['SCS_PICTURES'];
+  if (pictures) await page.screenshot({ path: join(pictures, 'study-report-phone.png'), fullPage: true });
+  const texts = await page.evaluate<{ text: string; left: number; right: number; height: number }[]>(`
+    [...document.querySelectorAll('svg text')]
+      .map((text) => ({ text: text.textContent, ...text.getBoundingClientRect().toJSON() }))
+      .filter(({ width }) => width > 0)`);
+  expect(texts.length).toBeGreaterThan(20);
+  expect(texts.filter(({ left, right, height }) => left < 14 || right > 361 || height < 11)).toEqual([]);
 });
 
 test('each SVG file is well-formed, and has all its texts within its frame', async () => {
