@@ -1183,6 +1183,12 @@ topics:
           The approval or refusal can't take effect. For example, the statement reads no table of this Vault, or its
           submitter has no rule.
         fix: Follow the message, and see [Rules](guides/rules.md).
+      DecisionStale:
+        cause: The request or the offer has changed since you saw it, so your decision was not applied.
+        fix: Read the change in the message. If your decision still stands, make it again.
+      FilterUnknown:
+        cause: The log's filter names a column or a table that the Vault has never had, or it fits several.
+        fix: Give a name from the message. [The audit log](reference/rules.md#the-audit-log) says which spellings work.
       SubjectUnknown:
         cause: The Vault holds nothing of this subject.
         fix: Write the subject's ID as it was imported. After `vault erase`, the Vault keeps the erasure of the ID that you gave.

@@ -20,28 +20,32 @@ import { World } from '@scs/protocol/testing/world.ts';
 import { WorldGroup } from '@scs/proto/testing/group.ts';
 import { certify } from '@scs/proto/testing/parties.ts';
 import { WorldMasters } from '@scs/proto/testing/world-masters.ts';
-import { symphony, type CliRun } from '@scs/cli/testing/cli.ts';
+import { symphony, type CliRun, type RunOptions } from '@scs/cli/testing/cli.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { plannedForApproval } from '@scs/client/sql';
 import { startEnclave } from '@scs/enclave-sidecar/testing/enclave.ts';
 import { realExecutor } from '@scs/executor/testing/real-executor.ts';
 import { silent as log } from '@scs/runtime/testing/loggers.ts';
+import { activationCommands } from '@scs/vault/internal/activation/commands.ts';
 import { socketPath, startAdmin, type AdminServices } from '@scs/vault/internal/admin/socket.ts';
 import { Catalogues } from '@scs/vault/internal/masters/catalogues.ts';
 import { vaultReading } from '@scs/vault/internal/masters/certified.ts';
 import { Approvals } from '@scs/vault/internal/permissions/approvals.ts';
 import { HeldTasks } from '@scs/vault/internal/permissions/held-tasks.ts';
+import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
+import { tablesReport } from '@scs/vault/internal/tasks/supply.ts';
 import { UseLog } from '@scs/vault/internal/uses/use-log.ts';
 import { ENTERPRISE, ROASTERY } from '@scs/vault/testing/a-group.ts';
 import { aLoader } from '@scs/vault/testing/a-loading-vault.ts';
 import { serveVault } from '@scs/vault/testing/a-server.ts';
 import { aStore } from '@scs/vault/testing/store-for-test.ts';
+import { bundleVault } from './vault-program.ts';
 
 const VAULT = 'alder/patients';
 const TABLE = 'study.patient';
 const DOMAINS: VaultSpec['domains'] = [{ name: TABLE, usages: ['analytics'], classes: ['query'] }];
-const MAIN = join(import.meta.dirname, '../../vault/src/main.ts');
+const JSON_TYPE = { 'content-type': 'application/json' };
 const HOUR_MS = 3_600_000;
 
 const aPilotFor = (catalogue: Catalogue): Genesis => {
@@ -51,9 +55,11 @@ const aPilotFor = (catalogue: Catalogue): Genesis => {
   return aChainlessGenesis({ catalogue, time: Date.now(), policy: { ...policy, privacy } });
 };
 
-/** Writes a kubeconfig for an API server that has no objects, so the plugin goes by the genesis. */
+/** Writes a kubeconfig for an API server with only empty Domains, so the plugin goes by the genesis. */
 const writeKubeconfig = async (file: string): Promise<void> => {
-  const server = createServer((_request, response) => response.writeHead(404).end('{}'));
+  const server = createServer(({ url }, response) =>
+    response.writeHead(url?.includes('/domains/') ? 200 : 404, JSON_TYPE).end('{}'),
+  );
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());
   const { port } = server.address() as AddressInfo;
@@ -67,17 +73,24 @@ const writeKubeconfig = async (file: string): Promise<void> => {
 };
 
 /** Stands in for `kubectl exec`, and runs the Vault's own command on this machine. */
-const kubectlScript = (data: string): string => `#!/bin/sh
+const kubectlScript = (program: string, data: string): string => `#!/bin/sh
 while [ "$1" != /app/main.mjs ]; do shift; done
 shift
 export NODE_COMPILE_CACHE="\${NODE_COMPILE_CACHE:-${data}.compiled}"
-SCS_DATA='${data}' '${process.execPath}' '${MAIN}' "$@" && exit
+SCS_DATA='${data}' '${process.execPath}' '${program}' "$@" && exit
 echo 'command terminated with exit code 1' >&2
 exit 1
 `;
 
 export interface OwnersVault {
+  readonly store: VaultStore;
+  readonly manifest: VaultSpec;
+  readonly approvals: Approvals;
+  /** Starts `vault console` for the rest of the test, and returns its link. */
+  readonly startConsole: () => Promise<string>;
   /** Runs the plugin as the data owner. */
+  readonly asOwner: (args: readonly string[]) => Promise<CliRun>;
+  /** Like `asOwner`, and then runs the Task that the command has approved. */
   readonly plugin: (args: readonly string[]) => Promise<CliRun>;
   /** Changes these fields of the manifest's `spec`. */
   readonly apply: (spec: object) => void;
@@ -112,13 +125,15 @@ export const anOwnersVault = async (catalogue: Catalogue, exports: string): Prom
   const held = new HeldTasks(context);
   const vault = group.use(await serveVault(group, context, { drainMs: 0 }));
   const sources = aLoader(store, exports, () => manifest.sources ?? []);
-  const services: Partial<AdminServices> = { store, catalogues, approvals, uses, sources };
+  const activation = activationCommands({ store, manifest, keyFolder: undefined, log, now: Date.now });
+  const tables = () => tablesReport({ store, manifest });
+  const services: Partial<AdminServices> = { store, catalogues, approvals, uses, sources, activation, tables };
   const data = join(folder, 'data');
   const admin = await startAdmin(services as AdminServices, socketPath(data), log);
   onTestFinished(() => admin.close());
 
   const at = (name: string): string => join(folder, name);
-  await writeFile(at('kubectl'), kubectlScript(data), { mode: 0o755 });
+  await writeFile(at('kubectl'), kubectlScript(await bundleVault(at('pod')), data), { mode: 0o755 });
   await writeFile(at('genesis.bin'), encodeGenesis(genesis));
   await writeKubeconfig(at('kubeconfig'));
 
@@ -135,10 +150,30 @@ export const anOwnersVault = async (catalogue: Catalogue, exports: string): Prom
     await uses.note(world.task(task));
   };
 
+  const asOwner = (args: readonly string[], options: RunOptions = {}): Promise<CliRun> => {
+    const environment = { PATH: folder, SCS_GENESIS: at('genesis.bin') };
+    return symphony([...args, '--kubeconfig', at('kubeconfig')], { environment, now: new Date(), ...options });
+  };
+
   return {
+    store,
+    manifest,
+    approvals,
+    asOwner,
+    startConsole: () =>
+      new Promise((onOut, reject) => {
+        const stop = new AbortController();
+        const ended = asOwner(['vault', 'console', 'patients', '-n', 'alder', '--no-open'], {
+          signal: stop.signal,
+          onOut,
+        }).then(({ err }) => reject(new Error(err)), reject);
+        onTestFinished(() => {
+          stop.abort();
+          return ended;
+        });
+      }),
     plugin: async (args) => {
-      const environment = { PATH: folder, SCS_GENESIS: at('genesis.bin') };
-      const run = await symphony([...args, '--kubeconfig', at('kubeconfig')], { environment, now: new Date() });
+      const run = await asOwner(args);
       if (waiting && approvals.waiting === 0) {
         await runApproved(waiting);
         waiting = undefined;

@@ -22,6 +22,7 @@
  *   receipts   (reads the manifest's picture folders at once)
  *   activate --task <uid> --message <text> [--code <code of an offer> [--until <day>]]
  *   activate --task <uid> --withdraw
+ *     (with --seen <an offer as JSON, or null>, both fail unless the audience still has that offer)
  *   offers   (lists the audiences with their offers, as JSON)
  *   key --subject <s> --key <Ed25519 public key, hex> [--remove]
  *
@@ -85,6 +86,7 @@ const options = {
   message: { type: 'string' },
   code: { type: 'string' },
   until: { type: 'string' },
+  seen: { type: 'string' },
   proofs: { type: 'boolean', default: false },
   withdraw: { type: 'boolean', default: false },
   name: { type: 'string' },
@@ -193,9 +195,10 @@ const runImport = async (invocation: Invocation): Promise<AdminOutcome> => {
   return importFrom({ data, kind: importKindOf(flags), query, mapping, input, upload, say });
 };
 
-const runActivate = ({ task, message, code, until, withdraw }: Flags): Promise<AdminOutcome> => {
-  if (withdraw) return post('withdraw', { task });
-  if (code !== undefined || until !== undefined) return post('offer', { task, text: message, code, until });
+const runActivate = ({ task, message, code, until, withdraw, ...flags }: Flags): Promise<AdminOutcome> => {
+  const seen: unknown = flags.seen && JSON.parse(flags.seen);
+  if (withdraw) return post('withdraw', { task, seen });
+  if (code !== undefined || until !== undefined) return post('offer', { task, text: message, code, until, seen });
   return post('activate', { task, message });
 };
 

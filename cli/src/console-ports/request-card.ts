@@ -9,9 +9,16 @@ import type { Fact } from '../vault/template-facts.ts';
 export const factRows = (facts: readonly Fact[]): RequestCard['facts'] =>
   facts.flatMap(([name, lines]) => lines.map((line, i) => [i === 0 ? name : '', inOneLine(line)] as const));
 
-export const requestCard = (request: ReviewedRequest, submitter: string, policy: Policy, now: number): RequestCard => {
+export const requestCard = (
+  request: ReviewedRequest,
+  submitter: string,
+  policy: Policy,
+  now: number,
+): Omit<RequestCard, 'review'> => {
   const { number, time, deadline = time, decidedAt = time, statement, problem, summary, plan } = request;
   const state = stateAt(request, now);
+  // Only a change of the manifest approves an entry again.
+  const canApprove = state !== 'approved' && !request.entry;
   return {
     number,
     submitter,
@@ -22,6 +29,7 @@ export const requestCard = (request: ReviewedRequest, submitter: string, policy:
     plan: [inOneLine(summary), ...plan],
     isStudy: request.study !== undefined,
     facts: factRows([['usage', [request.usage]], ...requestFacts(request, policy)]),
-    parameters: state === 'waiting' ? comparedColumns({ ...request, ...request.planned }) : [],
+    canApprove,
+    parameters: canApprove ? comparedColumns({ ...request, ...request.planned }) : [],
   };
 };

@@ -2,9 +2,9 @@
  * Lets the owners' console reach a Vault as the commands do, by `kubectl exec`
  * (docs/design/governance.md, "A Vault's audit log").
  */
-import { text } from 'node:stream/consumers';
 import { semanticVersion } from '@scs/protocol/catalogue';
 import { ListedAudience, VaultSummary } from '@scs/protocol/rules';
+import { tablesOf } from '@scs/protocol/sql';
 import { reviewRequest } from '@scs/client/sql';
 import type { ShownUse } from '@scs/console/api';
 import type { VaultAccess, VaultView } from '@scs/console/owner';
@@ -12,10 +12,11 @@ import type { Invocation } from '../shell/command.ts';
 import { reviewStudy } from '../vault/study-review.ts';
 import { backupStanding } from '../vault/backup-standing.ts';
 import { vaultObjects } from '../vault/objects.ts';
-import { execInVault } from '../vault/exec.ts';
+import { printedBy } from '../vault/exec.ts';
+import { importLines } from '../vault/import-lines.ts';
 import { CSV_HEADER, useCsv } from '../vault/log/log-formats.ts';
 import { namesOf, ownersView, readLog } from '../vault/log/read-log.ts';
-import { approveRequest, decide, listRequests } from '../vault/requests.ts';
+import { decide, decline, listRequests } from '../vault/requests.ts';
 import { factRows, requestCard } from './request-card.ts';
 
 const viewOf = async (invocation: Invocation, vault: string): Promise<VaultView> => {
@@ -25,6 +26,7 @@ const viewOf = async (invocation: Invocation, vault: string): Promise<VaultView>
     members: group.members,
     nameOf,
     semanticVersion: semanticVersion(group.catalogue),
+    tables: tablesOf(group.catalogue),
     log: async (query) => {
       const uses: ShownUse[] = [];
       await readLog(invocation, vault, group, query, (use) => uses.push(use));
@@ -33,18 +35,10 @@ const viewOf = async (invocation: Invocation, vault: string): Promise<VaultView>
     review: (request) => reviewRequest(request, group.catalogue),
     card: (request) => requestCard(request, nameOf(request.submitter), group.policy, invocation.now().getTime()),
     reviewStudy: async (file, submitter) => {
-      const { decision, facts } = await reviewStudy(invocation, file, { ...group, vault, submitter });
-      return { decision, facts: factRows(facts) };
+      const { facts, ...review } = await reviewStudy(invocation, file, { ...group, vault, submitter });
+      return { ...review, facts: factRows(facts) };
     },
   };
-};
-
-/** Runs a command in the Vault, and returns its output. */
-const printedBy = async (invocation: Invocation, vault: string, args: readonly string[]): Promise<string> => {
-  let printed = '';
-  const read = async (output: NodeJS.ReadableStream) => void (printed = await text(output));
-  await execInVault(invocation, { vault, args, read });
-  return printed;
 };
 
 export const vaultAccess = (invocation: Invocation, vault: string): VaultAccess => ({
@@ -53,30 +47,26 @@ export const vaultAccess = (invocation: Invocation, vault: string): VaultAccess 
   summary: async () => VaultSummary.parse(JSON.parse(await printedBy(invocation, vault, ['summary']))),
   backup: async () => backupStanding(vault, (await vaultObjects(invocation, vault).vault()).status),
   requests: () => listRequests(invocation, vault),
-  approve: (request, columns) =>
-    approveRequest(
-      invocation,
-      vault,
-      request,
-      columns.map((column) => ({ column })),
-    ),
+  decline: (decision) => decline(invocation, vault, decision),
   decide: (decision) => decide(invocation, vault, decision),
   audiences: async () => {
     const lines = (await printedBy(invocation, vault, ['offers'])).split('\n').filter(Boolean);
     return lines.map((line) => ListedAudience.parse(JSON.parse(line)));
   },
-  showOffer: async (task, { text: message, code, until }) => {
+  showOffer: async (task, { text: message, code, until }, seen) => {
     const lastDay = until === undefined ? [] : [`--until=${until}`];
     await printedBy(invocation, vault, [
       'activate',
       `--task=${task}`,
       `--message=${message}`,
       `--code=${code}`,
+      `--seen=${JSON.stringify(seen)}`,
       ...lastDay,
     ]);
   },
-  withdrawOffer: async (task) => {
-    await printedBy(invocation, vault, ['activate', `--task=${task}`, '--withdraw']);
+  withdrawOffer: async (task, seen) => {
+    await printedBy(invocation, vault, ['activate', `--task=${task}`, '--withdraw', `--seen=${JSON.stringify(seen)}`]);
   },
+  importLines,
   csv: (uses) => `${[CSV_HEADER, ...uses.map(useCsv)].join('\n')}\n`,
 });

@@ -85,3 +85,10 @@ export const execInVault = async (invocation: Invocation, call: VaultCall): Prom
   if (child.exitCode !== 0) throw failureOf(vault, stderr);
   if (cutShortError) throw cutShortError;
 };
+
+/** Runs a command in the Vault, and returns its output. Throws ScsError. */
+export const printedBy = async (invocation: Invocation, vault: string, args: readonly string[]): Promise<string> => {
+  let printed = '';
+  await execInVault(invocation, { vault, args, read: async (output) => void (printed = await text(output)) });
+  return printed;
+};

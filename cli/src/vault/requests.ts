@@ -2,8 +2,7 @@
  * Reads and decides a Vault's requests for approval, with the user's own rights
  * (docs/design/governance.md, "Rules and approved statements").
  */
-import { isCovered, patternsOf, StatementRequest, type Decision, type Parameter } from '@scs/protocol/rules';
-import type { ReviewedRequest } from '@scs/client/sql';
+import { isCovered, patternsOf, StatementRequest, type Decision } from '@scs/protocol/rules';
 import type { Invocation } from '../shell/command.ts';
 import { execInVault } from './exec.ts';
 import { concatInputs } from './input.ts';
@@ -33,18 +32,6 @@ export const decide = async (invocation: Invocation, vault: string, decision: De
 };
 
 /**
- * Approves a request. If the review has made a plan from the SQL text (`planned`), the Vault
- * approves that plan. Otherwise it approves only the plan that the submitter sent.
- */
-export const approveRequest = (
-  invocation: Invocation,
-  vault: string,
-  { number, planned }: ReviewedRequest,
-  parameters: readonly Parameter[] = [],
-): Promise<StatementRequest> =>
-  decide(invocation, vault, { kind: 'approve', number, planned, parameters: [...parameters] });
-
-/**
  * Returns the numbers of the approvals that still allow a declined request. Requests are compared
  * by their patterns: a statement has one pattern, and a study has one for each step.
  */
@@ -58,4 +45,30 @@ export const stillAllowing = (declined: StatementRequest, requests: readonly Sta
     return alone.length === 0 && isCovered(statement, approvals) ? approvals : alone;
   });
   return [...new Set(allowing.map(({ number }) => number))];
+};
+
+/** Declines a request, and returns the sentences that tell the owner what has ended and what has not. */
+export const decline = async (
+  invocation: Invocation,
+  vault: string,
+  decision: Extract<Decision, { kind: 'decline' }>,
+): Promise<{ readonly lines: string[]; readonly warnings: string[] }> => {
+  const declined = await decide(invocation, vault, decision);
+  const requests = await listRequests(invocation, vault);
+  const ended = requests.filter(({ state, decidedAt }) => state === 'declined' && decidedAt === declined.decidedAt);
+  const others = ended.filter(({ entry, number }) => !entry && number !== declined.number);
+  const entries = [...new Set(ended.flatMap(({ entry }) => entry?.name ?? []))];
+  const allowing = stillAllowing(declined, requests).join(', ');
+  return {
+    lines: [
+      `Request ${declined.number} is declined.`,
+      ...others.map(({ number }) => `Request ${number} allowed it too, and is declined with it.`),
+      ...entries.map(
+        (name) => `The entry ${name} of spec.approvals allows nothing now. Remove it, if your manifest has it.`,
+      ),
+    ],
+    warnings: allowing
+      ? [`Warning: other approvals still allow this statement: ${allowing}. See vault requests --all.`]
+      : [],
+  };
 };

@@ -7,15 +7,31 @@
  */
 import { hash } from 'node:crypto';
 import { isPilot, PILOT_CAVEAT, type Genesis } from '@scs/protocol/governance';
-import { templateOf, type Decision, type StatementRequest } from '@scs/protocol/rules';
+import {
+  replacedBy,
+  seenOf,
+  templateOf,
+  VaultSummary,
+  type Decision,
+  type StatementRequest,
+} from '@scs/protocol/rules';
 import { PLANNER_VERSION } from '@scs/client/planner';
 import { besideVault, connect, type RulesInForce } from '@scs/client/cluster';
 import { vaultNamesOf } from '@scs/client/fit';
 import type { SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import type { QuoteContext } from '@scs/client/sql';
-import { cohortContext, planCohort, planSteps, readStudy, studyToApprove, type PlannedStudy } from '@scs/client/study';
+import {
+  cohortContext,
+  ONLY_THIS_PAGE,
+  planCohort,
+  planSteps,
+  readStudy,
+  studyToApprove,
+  type PlannedStudy,
+} from '@scs/client/study';
 import type { Invocation } from '../shell/command.ts';
+import { printedBy } from './exec.ts';
 import { listRequests } from './requests.ts';
 import { releasedLines, type Fact } from './template-facts.ts';
 import { spentOfStudy } from './request-lines.ts';
@@ -25,6 +41,8 @@ export interface StudyReview {
   /** The hash of all that the Vault would store: the submitter, page, plans and total. */
   readonly digest: string;
   readonly facts: readonly Fact[];
+  /** False if the submitter has no rule that asks for approvals. */
+  readonly canApprove: boolean;
 }
 
 interface ReviewContext extends Pick<RulesInForce, 'catalogue' | 'policy'> {
@@ -53,6 +71,23 @@ const earlierVersionFacts = (requests: readonly StatementRequest[], submitter: s
   const line = `request ${earlier.number}. Its spending counts towards the new total: ${spentOfStudy(earlier.study)}`;
   return [[label, [line]]];
 };
+
+/** Says why no approval binds the submitter, if none does. */
+const whyUnbound = async (invocation: Invocation, { vault, submitter }: ReviewContext): Promise<string | undefined> => {
+  const summary: unknown = JSON.parse(await printedBy(invocation, vault, ['summary']));
+  const { submitters } = VaultSummary.pick({ submitters: true }).parse(summary);
+  const permitted = submitters.find(({ address }) => address === submitter);
+  if (!permitted) return 'This submitter may not ask this Vault at all.';
+  return permitted.needsApproval === false
+    ? 'This submitter needs no approval here, so it can also ask what this page does not list, beyond the total.'
+    : undefined;
+};
+
+/** Puts the reason first, and takes back the promise that does not hold. */
+const unboundPage = (page: readonly Fact[], why: string): Fact[] => [
+  ['not binding', [why, 'To bind it to this page, give it a rule with "statements: approved" in spec.rules.']],
+  ...page.map(([label, lines]): Fact => [label, lines.filter((line) => line !== ONLY_THIS_PAGE)]),
+];
 
 /** Lists the kinds of numbers that the approval of one step lets the submitter obtain. */
 const allowedByStep = ({ kind, question, spec }: PlannedStudy['steps'][number], genesis: Genesis): string[] => {
@@ -83,10 +118,18 @@ export const reviewStudy = async (
   const context = await cohortContext(cohort, policy, connect(besideVault(invocation)), submitter);
   const planned = planSteps(cohort, vaultNamesOf(context));
   const study = studyForOwners(planned, context, genesis);
-  const requests = await listRequests(invocation, vault);
+  const [requests, unbound] = await Promise.all([listRequests(invocation, vault), whyUnbound(invocation, reviewing)]);
   const decision = { kind: 'study', submitter, usage: file.spec.usage, study } as const;
   const digest = hash('sha256', JSON.stringify(decision));
-  const facts: Fact[] = [...study.page, ...earlierVersionFacts(requests, submitter, study.name), ['digest', [digest]]];
+  const page = unbound === undefined ? study.page : unboundPage(study.page, unbound);
+  const facts: Fact[] = [...page, ...earlierVersionFacts(requests, submitter, study.name), ['digest', [digest]]];
+  const replaced = replacedBy(decision, requests);
+  const seen = replaced ? [seenOf(replaced)] : [];
   // The digest leaves out the planner, so that an upgrade keeps it while the plans stay.
-  return { decision: { ...decision, planner: PLANNER_VERSION }, digest, facts };
+  return {
+    decision: { ...decision, planner: PLANNER_VERSION, seen },
+    digest,
+    facts,
+    canApprove: unbound === undefined,
+  };
 };

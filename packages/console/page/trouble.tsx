@@ -26,12 +26,17 @@ const KNOWN_PROBLEMS: Readonly<Record<string, readonly [title: string, stillWork
   ChainUrlMissing: ['No chain is named', WITHOUT_CHAIN],
   ConsoleAway: ['The plugin does not answer', 'Submitted tasks go on. This page shows what it saw last.'],
   TokenRefused: ['This page needs its link'],
+  RequestInvalid: ['An entry is not valid'],
   Usage: ['A setting is not valid'],
+  DecisionStale: ['Your decision was not applied'],
+  FilterUnknown: ['The filter names an unknown column'],
   AlreadyExists: ['The name is taken'],
   ManifestInvalid: ['The question is not complete'],
 };
+/** These messages say all, so a runbook would add only their code. */
+const SELF_EXPLAINING = ['DecisionStale', 'FilterUnknown', 'RequestInvalid'];
 /** Turns a code such as `NoResult` into "No result". */
-const titleOf = (code: string): string => code.replace(/\B[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+export const titleOf = (code: string): string => code.replace(/\B[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 
 export const ProblemNotice = ({ problem }: { readonly problem: ApiProblem | undefined }): ComponentChildren => {
   if (!problem) return null;
@@ -43,7 +48,9 @@ export const ProblemNotice = ({ problem }: { readonly problem: ApiProblem | unde
       <strong>{title}</strong>
       <p>{problem.message}</p>
       {stillWorks && <p class="quiet">{stillWorks}</p>}
-      <Runbook reason={problem.code === 'ChainUnreachable' ? 'ChainAway' : problem.code} />
+      {!SELF_EXPLAINING.includes(problem.code) && (
+        <Runbook reason={problem.code === 'ChainUnreachable' ? 'ChainAway' : problem.code} />
+      )}
     </div>
   );
 };

@@ -31,7 +31,7 @@ export const TablesReport = z.object({
 export type TablesReport = z.infer<typeof TablesReport>;
 
 export const HOW_TO_SUPPLY =
-  'If one import lacked them by mistake, take it back with vault import --undo. Otherwise import the whole table with vault import --replace all, or read a database with vault sources --compare. If the stored rows are complete as they are, list the fields that you supply in spec.domains[].fields.';
+  'If one import lacked them by mistake, take it back with vault import --undo. Otherwise import the whole table with vault import --replace all, which deletes every record that its file lacks, or read a database with vault sources --compare. If the stored rows are complete as they are, list the fields that you supply in spec.domains[].fields.';
 
 /** A condition of the Vault whose status is False. */
 interface Notice {

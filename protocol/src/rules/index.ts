@@ -59,6 +59,7 @@ export {
   patternsOf,
   questionOf,
   RuleNote,
+  SeenRequest,
   standingOf,
   stateAt,
   StatementRequest,
@@ -66,6 +67,14 @@ export {
   type Question,
   type Standing,
 } from './permissions/requests.ts';
+export {
+  changedSince,
+  isAmong,
+  lastChangeText,
+  overturnedBy,
+  replacedBy,
+  seenOf,
+} from './permissions/stale-decisions.ts';
 export { boundOnGrid, isRoundEdge, STEPS_PER_DOUBLING } from './permissions/bound-grid.ts';
 export { CataloguePin, cataloguePin, tablesDiffering } from './permissions/catalogue-pin.ts';
 export type { Parameter } from '../resources/vault-approvals.ts';

@@ -100,6 +100,7 @@ export const ownerTests = (): void => {
     await card(2).getByLabel('Reason').fill('=1+1 is not in our contract.');
     await expectUsable(page, 'requests');
     await activate(card(2).getByRole('button', { name: 'Decline' }));
+    await expectText(page.locator('main'), /Request 2 is declined.*Decided/s);
     await activate(card(1).getByRole('button', { name: 'Approve' }));
     await expectText(page.locator('main'), /No request waits.*Declined.*Approved/s);
     await activate(page.locator('summary', { hasText: 'Approved' }));
@@ -144,7 +145,7 @@ export const ownerTests = (): void => {
     ]);
     expect(await readFile(await file.path(), 'utf8')).toMatch(/^time,.*\n.*,declined,.*coffee.*,'=1\+1 is not.*\n$/);
     await page.getByLabel('Reads the column').fill('nothing');
-    await expectText(page.locator('main'), 'No use fits');
+    await expectText(page.locator('main'), 'no column nothing');
     await activate(page.getByRole('link', { name: 'Overview' }));
     await expectText(page.getByRole('region', { name: 'Privacy budget' }), /Personal.*?roastery\s+[1-9][\d.]* % used/s);
     await expectText(page.getByRole('region', { name: 'Earnings' }), /roastery\s+\d+\s+[\d.]*[1-9][\d.]* SYM/);

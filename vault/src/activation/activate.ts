@@ -41,6 +41,7 @@ export class ActivationError extends CodedError<
   | 'ActivationKeyMissing'
   | 'AudienceAmbiguous'
   | 'AudienceUnknown'
+  | 'DecisionStale'
   | 'NotFound'
   | 'RequestInvalid'
 > {}

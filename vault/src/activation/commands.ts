@@ -15,7 +15,7 @@ import {
   type ActivationContext,
   type ActivationOutcome,
 } from './activate.ts';
-import { audiencesWithOffers, showOffer, withdrawOffer } from './offers.ts';
+import { audiencesWithOffers, showOffer, withdrawOffer, type SeenOffer } from './offers.ts';
 import { httpWebhook, webhookUrl, type Webhook } from './webhook.ts';
 
 export interface ActivationCommands {
@@ -28,8 +28,9 @@ export interface ActivationCommands {
   readonly offer: (
     task: string,
     offer: NewOffer,
+    seen?: SeenOffer,
   ) => Promise<({ readonly ok: true } & Offer) | ({ readonly ok: false } & Refusal)>;
-  readonly withdraw: (task: string) => Promise<void>;
+  readonly withdraw: (task: string, seen?: SeenOffer) => Promise<void>;
 }
 export interface ActivationOptions extends Omit<ActivationContext, 'webhook'> {
   readonly manifest: Pick<VaultSpec, 'activation' | 'rights'>;
@@ -85,20 +86,21 @@ const lineOf = ({ task, name, submitter, expires, offer }: ListedAudience): stri
     ...(offer ? [`offer ${offer.code} until ${offer.expires}`] : []),
   ].join('  ');
 
+const NO_PAGE = "an offer is shown on the subjects' page, and the manifest has none: set spec.rights";
+
 export const activationCommands = (options: ActivationOptions): ActivationCommands => ({
   list: async () => (await audiencesWithOffers(options)).map(lineOf),
-  audiences: () => audiencesWithOffers(options),
-  offer: async (task, offer) => {
-    if (!options.manifest.rights)
-      throw new ActivationError(
-        'ActivationNotConfigured',
-        "an offer is shown on the subjects' page, and the manifest has none: set spec.rights",
-      );
+  audiences: async () => {
+    const audiences = await audiencesWithOffers(options);
+    return options.manifest.rights ? audiences : audiences.map((audience) => ({ ...audience, obstacle: NO_PAGE }));
+  },
+  offer: async (task, offer, seen) => {
+    if (!options.manifest.rights) throw new ActivationError('ActivationNotConfigured', NO_PAGE);
     const refused = await options.refusal?.();
     if (refused) return { ok: false, ...refused };
-    return { ok: true, ...(await showOffer(await uidOf(task, options), offer, options)) };
+    return { ok: true, ...(await showOffer(await uidOf(task, options), offer, options, seen)) };
   },
-  withdraw: async (task) => withdrawOffer(await uidOf(task, options), options),
+  withdraw: async (task, seen) => withdrawOffer(await uidOf(task, options), options, seen),
   activate: async (task, message) =>
     activate(await uidOf(task, options), message, { ...options, webhook: await webhookOf(options) }),
 });

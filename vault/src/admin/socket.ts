@@ -17,7 +17,7 @@
  *   POST /consent {subject, usage, state}
  *   POST /erase {subject}, /erasures, /subject {subject}, /key {subject, publicKey, remove}
  *   POST /activate {task, message}
- *   POST /offer {task, text, code, until}, /withdraw {task}, /offers
+ *   POST /offer {task, text, code, until, seen}, /withdraw {task, seen}, /offers
  *   POST /requests, /decide {a Decision}
  *   POST /resume[?submitter=<address>]   without a submitter, it lists the waiting incidents
  *   POST /tables   gives the catalogue that it serves, and one that waits for the owner
@@ -36,7 +36,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { MastersUnavailable } from '@scs/proto';
 import { consentKinds, type VaultSpec } from '@scs/protocol/resources';
-import { consentStates, Decision, NewOffer, UseQuery } from '@scs/protocol/rules';
+import { consentStates, Decision, NewOffer, Offer, UseQuery } from '@scs/protocol/rules';
 import { close, errorCode, listen, readAtMost, type Logger } from '@scs/runtime';
 import { ActivationError, MAX_MESSAGE } from '../activation/activate.ts';
 import type { ActivationCommands } from '../activation/commands.ts';
@@ -62,6 +62,7 @@ import { MAX_SUBJECT_LENGTH } from '../store/subjects/subjects.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import type { AcceptedTerms } from '../permissions/accepted-terms.ts';
 import { CatalogueError } from '../masters/catalogues.ts';
+import { FilterError } from '../uses/filter-names.ts';
 import { LogError, type UseLog } from '../uses/use-log.ts';
 import { answerDocuments } from './documents.ts';
 import { importFile, noticesOf, takeImportBack, type ImportServices } from './imports.ts';
@@ -77,6 +78,7 @@ const Subject = z.strictObject({ subject });
 const Key = z.strictObject({ subject, publicKey: z.string().regex(/^[0-9a-f]{64}$/), remove: z.boolean() });
 const Audience = z.strictObject({ task: z.string().min(1).max(320) });
 const Activate = Audience.extend({ message: z.string().min(1).max(MAX_MESSAGE) });
+const OfferChange = Audience.extend({ seen: Offer.nullish() });
 const MAX_BODY = 4096;
 /** A decision can hold a report's text and its plan. */
 export const MAX_DECISION_BYTES = 1024 * 1024;
@@ -245,16 +247,18 @@ const activationRoutes: Routes = async ({ activation }, { route, request, say })
       return done;
     }
     case 'POST /offer': {
-      const { task, ...offer } = Audience.extend(NewOffer.shape).parse(await bodyOf(request));
-      const done = await activation.offer(task, offer);
+      const { task, seen, ...offer } = OfferChange.extend(NewOffer.shape).parse(await bodyOf(request, 2 * MAX_BODY));
+      const done = await activation.offer(task, offer, seen);
       if (done.ok)
         say(`Members who consent to marketing find the offer on their page until ${minuteText(done.expires)} UTC.`);
       return done;
     }
-    case 'POST /withdraw':
-      await activation.withdraw(Audience.parse(await bodyOf(request)).task);
+    case 'POST /withdraw': {
+      const { task, seen } = OfferChange.parse(await bodyOf(request));
+      await activation.withdraw(task, seen);
       say('The offer is withdrawn.');
       return { ok: true };
+    }
     case 'POST /offers':
       for (const audience of await activation.audiences()) say(JSON.stringify(audience));
       return { ok: true };
@@ -343,6 +347,7 @@ const SAFE_ERRORS = [
   JournalError,
   DecisionError,
   LogError,
+  FilterError,
   CatalogueError,
 ] as const;
 const MASTERS_SILENT =

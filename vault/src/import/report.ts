@@ -58,6 +58,7 @@ const SavedFindings = z.array(
 const MAX_LISTED_REPORTS = 1000;
 /** Values are looked up in the records for this many of the latest reports. */
 const MAX_QUOTING_REPORTS = 20;
+const LATEST_REPORTS = 5;
 
 /** Returns the ID of the current import, which its report gets at the end of the transaction. */
 export const nextImportId = (sql: Sql): Promise<bigint> =>
@@ -156,6 +157,18 @@ const reportOf = (row: Row, findings: readonly Finding[], producers: readonly Pr
   findings,
   producers,
 });
+
+/** Returns the last few reports and each source's last one with notes, newest first. It reads no record. */
+export const latestReports = async (sql: Sql, store: VaultStore): Promise<ImportReport[]> => {
+  const rows = await sql.rows(
+    `FROM import_reports QUALIFY row_number() OVER (ORDER BY time DESC, id DESC) <= ${LATEST_REPORTS}
+       OR id IN (SELECT max(id) FROM import_reports WHERE source <> '' AND notes <> '[]' GROUP BY source)
+       ORDER BY time DESC, id DESC`,
+  );
+  const reports: ImportReport[] = [];
+  for (const row of rows) reports.push(reportOf(row, await findingsOf(sql, store, row, false), []));
+  return reports;
+};
 
 /** Returns the latest reports, oldest first. */
 export const importReports = (store: VaultStore): Promise<readonly ImportReport[]> =>

@@ -234,7 +234,7 @@ describe('with an approved study', () => {
 
     await approvals.decide({ kind: 'decline', number: 1, reason: 'The board objects.' });
     expect(await answerTo(asking('under_45'))).toMatch(/^ApprovalDeclined: /);
-    await approvals.decide(aStudy('ages', 15_000, 'under_45'));
+    await approvals.decide({ ...aStudy('ages', 15_000, 'under_45'), seen: approvals.requests });
     expect(await answerTo(asking('under_45'))).toBe('reserved');
     expect(await answerTo(asking('under_45'))).toMatch(/^StudyExhausted: /);
     expect(await (await open()).listed()).toMatchObject([{ number: 1, study: { taken: '15000' } }]);

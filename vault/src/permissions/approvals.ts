@@ -39,7 +39,7 @@ import { takenByStudy, type StudyTotal } from '../store/budget/study-totals.ts';
 import { readRequests } from '../store/statement-requests.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { refusal, type Refusal } from '../refusal.ts';
-import { requestAfter, type DecisionContext } from './decisions.ts';
+import { assertSeen, requestAfter, type DecisionContext } from './decisions.ts';
 import { declinedWith, isSameStudy, isUnchanged, versionOf } from './entries.ts';
 
 export type NewRequest = Omit<StatementRequest, 'number' | 'state' | 'time' | 'deadline' | 'parameters'>;
@@ -213,7 +213,9 @@ export class Approvals {
   /** Applies an owner's decision. Throws DecisionError and StoreError. */
   decide(decision: Decision): Promise<StatementRequest> {
     return this.#changes.run(async () => {
-      const request = requestAfter(decision, this.#decisionContext);
+      const context = this.#decisionContext;
+      const request = requestAfter(decision, context);
+      assertSeen(decision, context);
       const { state, reason, decidedAt } = request;
       // The request itself comes last, so that no crash leaves it declined but allowed.
       if (state === 'declined')

@@ -1,6 +1,6 @@
 /** C5: what each decision of the owners does to their requests, and what the submitter is told. */
 import { expect, test } from 'vitest';
-import { cataloguePin, type Decision } from '@scs/protocol/rules';
+import { cataloguePin, seenOf, type Decision } from '@scs/protocol/rules';
 import { encodeSqlPlan } from '@scs/protocol/sql';
 import { aRegistration } from '@scs/protocol/testing/governance/joining.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
@@ -90,6 +90,47 @@ test('a decision that does not fit changes nothing, and wakes no task', async ()
   expect([await approvals.listed(), decisions]).toEqual([before, 4]);
 });
 
+test('a decision fails once its request has changed, also if it has changed back', async () => {
+  const { approvals, ask, decide, clock } = await aVault();
+  await ask(OLD);
+  const seen = () => ({ seen: approvals.requests.map(seenOf) });
+  const [waiting, none] = [seen(), { seen: [] }];
+  await decide({ ...approve(1), ...waiting }, study('ages', aged('young')));
+  const approved = seen();
+  clock.now++;
+  await decide(decline(1));
+  await decide({ ...approve(1), ...seen() });
+  const before = approvals.requests;
+  for (const stale of [
+    { ...approve(1), ...waiting },
+    { ...decline(1), ...approved },
+    { ...study('ages', OLD), ...none },
+  ])
+    await expect(decide(stale)).rejects.toMatchObject({ code: 'DecisionStale' });
+  expect(approvals.requests).toEqual(before);
+});
+
+const ANY_AGE = [{ column: 'age' }];
+test.each<[string, Decision, Decision, boolean]>([
+  ['its number', add(OLD), approve(2), true],
+  ['its file', add(OLD), add(OLD), true],
+  ["another request's parameter", add(OLD), { ...approve(1), parameters: ANY_AGE }, true],
+  ['one value of its parameter', { ...add(OLD), parameters: ANY_AGE }, add(aged('young')), true],
+  ["a study's step", add(OLD), study('ages', OLD), true],
+  ['an edited study', study('ages', OLD), study('ages', aged('young')), true],
+  ['a renamed study', study('ages', OLD), study('years', OLD), true],
+  ['another statement', add(OLD), approve(1), false],
+  ["another submitter's file", add(OLD), { ...add(OLD), submitter: ANALYST }, false],
+])('no decline is overturned unseen by %s', async (_, withdrawn, approval, overturns) => {
+  const { approvals, ask, decide } = await aVault();
+  await ask(aged('middle'));
+  await decide(withdrawn, decline(2));
+  if (overturns) await expect(decide(approval)).rejects.toThrow(/Request 2 was declined .*: No\.$/);
+  await decide(overturns ? { ...approval, seen: approvals.requests.map(seenOf) } : approval);
+  // A script may repeat its approval.
+  expect(await approvals.decide(approval)).toMatchObject({ state: 'approved' });
+});
+
 test("the owner's plan replaces the submitter's, and a renewal replaces that", async () => {
   const { approvals, ask } = await aVault();
   await ask(OLD);
@@ -160,7 +201,12 @@ test('a note has titles only for texts that an owner has checked, and waits for 
 
   const long = 'x'.repeat(400);
   await ask(OLD);
-  await decide(approve(1), add(OLD), decline(2), add(OLD, long), add(OLD, `${long}y`), study('ages', OLD, OLD));
+  await decide(approve(1), add(OLD), decline(2));
+  await decide(
+    { ...add(OLD, long), seen: approvals.requests.map(seenOf) },
+    add(OLD, `${long}y`),
+    study('ages', OLD, OLD),
+  );
   masters.world.block(aRegistration(masters.world, 'analyst'));
   await notes.refresh();
   const { rules } = notes.report!;

@@ -5,13 +5,26 @@
  */
 import { identifierName, type Catalogue } from '@scs/protocol/catalogue';
 import { ruleFor, type VaultSpec } from '@scs/protocol/resources';
-import { hasSumsOf, parameterProblem, patternsOf, type Decision, type StatementRequest } from '@scs/protocol/rules';
-import { decodeSignedPlan, isJoin, PlanError, scannedColumns, tablesIn } from '@scs/protocol/sql';
+import {
+  changedSince,
+  hasSumsOf,
+  isAmong,
+  lastChangeText,
+  overturnedBy,
+  parameterProblem,
+  patternsOf,
+  replacedBy,
+  type Decision,
+  type StatementRequest,
+} from '@scs/protocol/rules';
+import { decodeSignedPlan, isJoin, PlanError, scannedColumns, tablesIn, tablesOf } from '@scs/protocol/sql';
 import { CodedError } from '@scs/runtime';
 import { catalogueProblem } from './catalogue-check.ts';
 
-/** Its message quotes nothing but the owner's own decision. */
-export class DecisionError extends CodedError<'RequestUnknown' | 'DecisionInvalid' | 'CatalogueMismatch'> {}
+/** Its message quotes nothing but the owners' own decisions. */
+export class DecisionError extends CodedError<
+  'RequestUnknown' | 'DecisionInvalid' | 'DecisionStale' | 'CatalogueMismatch'
+> {}
 
 export interface DecisionContext {
   readonly manifest: VaultSpec;
@@ -94,8 +107,7 @@ const approvedStudy = (
   assertNeedsApproval(submitter, manifest);
   const { tables, reads } = mergeScans(study.steps.map(({ sqlPlan }) => scannedHere(sqlPlan, manifest)));
   if (tables.length === 0) throw new DecisionError('DecisionInvalid', 'the study reads no table of this Vault');
-  const earlier = requests.find((one) => !one.entry && one.submitter === submitter && one.study?.name === study.name);
-  const { number, time } = earlier ?? next;
+  const { number, time } = replacedBy(decision, requests) ?? next;
   return {
     number,
     time,
@@ -156,6 +168,14 @@ const applyDecision = (decision: Decision, context: DecisionContext): StatementR
     );
   if (decision.kind === 'renew') return renewedRequest(request, decision, manifest);
   return approvedRequest(request, decision, manifest);
+};
+
+/** Throws DecisionError if the decision would undo something that its owner has not seen. */
+export const assertSeen = (decision: Decision, { requests, catalogue }: DecisionContext): void => {
+  const unseen =
+    changedSince(decision, requests) ??
+    overturnedBy(decision, requests, tablesOf(catalogue)).find((declined) => !isAmong(declined, decision.seen ?? []));
+  if (unseen) throw new DecisionError('DecisionStale', `you had not seen this change. ${lastChangeText(unseen)}`);
 };
 
 /** Returns the request as the decision leaves it. Throws DecisionError. */

@@ -217,7 +217,7 @@ test('a declined entry says so if a command approves its statement again', async
   const { apply, allowed, approvals, access, decline } = await aVault();
   await apply(aStatement('old'));
   await decline(1);
-  await approvals().decide(decisionOfEntry(aStatement('old')));
+  await approvals().decide({ ...decisionOfEntry(aStatement('old')), seen: approvals().requests });
   expect(allowed()).toEqual(['old']);
   expect(access().report).toMatchObject([{ state: 'Declined', message: expect.stringContaining('request 2') }]);
 });

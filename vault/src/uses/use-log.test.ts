@@ -135,11 +135,15 @@ test('refused, failed and wide tasks and programs are found by filters, and veri
     [{ since: time }, [silent, module]],
     [{ until: time, table: DOMAIN, column: 'age_group', submitter: ROASTERY }, [wide]],
     [{ task }, [module]],
-    [{ table: 'retail' }, []],
+    [{ until: time, table: 'Purchase', column: 'Age_Group' }, [wide]],
+    [{ until: time, column: `${DOMAIN}.age_group` }, [wide]],
     [{ after: { time, uid: module } }, [wide]],
     [{ limit: 1 }, [silent]],
   ];
   for (const [query, uids] of filters) expect((await lines(query)).map(({ uid }) => uid)).toEqual(uids);
+  await expect(lines({ table: 'retail' })).rejects.toThrow(`no table retail, and its log names none. It has ${DOMAIN}`);
+  await expect(lines({ column: 'age_grup' })).rejects.toThrow('The nearest is age_group');
+  await expect(lines({ column: 'retail.visit.age_group' })).rejects.toMatchObject({ code: 'FilterUnknown' });
 });
 
 test('B8: an empty volume gets the lines and their proofs back from the journal', async () => {

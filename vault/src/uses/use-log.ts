@@ -33,6 +33,7 @@ import type { CertifiedLeafReader } from '../masters/certified.ts';
 import { partOf } from '../masters/duty.ts';
 import { cachedRollbackRefusal, rollbackRefusal } from '../masters/rollback-check.ts';
 import type { TaskCheckContext } from '../permissions/task-checks.ts';
+import { resolveNames } from './filter-names.ts';
 import { certifiedLine, computationDigest, ownLine } from './lines.ts';
 import { vaultSummary } from './summary.ts';
 
@@ -173,17 +174,18 @@ export class UseLog {
     return partOf(record, store.vault)?.key === store.keys.publicKey;
   }
 
-  /** Returns one page, and whether more may follow. Throws LogError and StoreError. */
+  /** Returns one page, and whether more may follow. Throws LogError, FilterError and StoreError. */
   async read(query: UseQuery): Promise<{ readonly lines: ListedUse[]; readonly hasMore: boolean }> {
     const { store, approvals, manifest } = this.#context;
     const keyChanges = store.acceptedKeys.changes(manifest.keyChanges);
     const submitter = query.submitter && withFormerAddresses(query.submitter, keyChanges).join();
     if (!query.after) await this.#prepareReading(query);
+    const names = await resolveNames(store, query);
     const limit = Math.min(query.limit ?? Infinity, LINES_PER_PAGE);
     const requests = approvals?.requests ?? [];
     const declined = requests.flatMap(({ state, task }) => (state === 'declined' && task ? [task] : []));
     const lines = await store.database.read(async (sql) => {
-      const uses = await readUses(sql, { ...query, submitter, limit }, declined);
+      const uses = await readUses(sql, { ...query, ...names, submitter, limit }, declined);
       const proofs = query.verify ? await proofsOf(sql, uses) : [];
       return uses.map(({ use, events }, i) => ({
         ...use,

@@ -13,7 +13,15 @@
  */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { usages, type Usage } from '@scs/protocol/governance';
-import type { Parameter, StatementRequest } from '@scs/protocol/rules';
+import {
+  lastChangeText,
+  overturnedBy,
+  seenOf,
+  type Decision,
+  type Parameter,
+  type StatementRequest,
+} from '@scs/protocol/rules';
+import { tablesOf } from '@scs/protocol/sql';
 import { ScsError, UsageError } from '@scs/client/core';
 import { SqlError, type SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
@@ -27,7 +35,7 @@ import { TODAY_OPTION, todayOption } from '../../sql/options.ts';
 import { addressOf } from '../../vault/log/read-log.ts';
 import { asBlock, entryName, printEntry, studyEntry } from '../../vault/manifest/print-entry.ts';
 import { VOTED_TABLES_OPTION, votedRules } from '../../vault/manifest/voted-rules.ts';
-import { approveRequest, decide, listRequests } from '../../vault/requests.ts';
+import { decide, listRequests } from '../../vault/requests.ts';
 import { reviewStudy } from '../../vault/study-review.ts';
 import { vaultName } from '../../vault/verb.ts';
 import { findRequest, parseRequestNumber, readGroup, readSqlOrStudy, studyPage, type Group } from './request-review.ts';
@@ -73,6 +81,25 @@ const confirmStudy = async (invocation: Invocation<'digest'>, digest: string, pa
   await confirm(invocation, 'Do you approve this study?', 'Nothing was approved.');
 };
 
+/** Has the owner confirm each decline that an approval would undo, by --overturn or at the terminal. */
+const approveKnowingly = async (
+  invocation: Invocation<'overturn'>,
+  vault: string,
+  decision: Decision,
+  { catalogue }: Group,
+): Promise<StatementRequest> => {
+  const declines = overturnedBy(decision, await listRequests(invocation, vault), tablesOf(catalogue));
+  const named = invocation.texts('overturn').map(parseRequestNumber);
+  if (declines.some(({ number }) => !named.includes(number))) {
+    const told = `This would overturn a decline. ${declines.map(lastChangeText).join(' ')}`;
+    const flags = declines.map(({ number }) => `--overturn ${number}`).join(' ');
+    if (!invocation.ask) throw new ScsError('NotConfirmed', `${told} To approve it all the same, add ${flags}`);
+    invocation.err(told);
+    await confirm(invocation, 'Do you approve it all the same?', 'Nothing was approved.');
+  }
+  return decide(invocation, vault, { ...decision, seen: [...(decision.seen ?? []), ...declines.map(seenOf)] });
+};
+
 const DIGEST_NEEDS_STUDY = "--digest goes with -f and a study's file.";
 
 type FileOption = 'for' | 'usage' | 'parameter' | 'lookup' | 'today' | 'digest';
@@ -97,36 +124,35 @@ const fileToApprove = async (invocation: Invocation<FileOption>, file: string): 
   return { isStudy, source, usage, parameters: invocation.texts('parameter').map(parseParameter) };
 };
 
-const approveFile = async (
+const approvalOfFile = async (
   invocation: Invocation<FileOption>,
   vault: string,
   file: string,
   group: Group,
-): Promise<StatementRequest> => {
+): Promise<Decision> => {
   const submitter = addressOf(invocation.required('for'), group.members);
   const { isStudy, source, usage, parameters } = await fileToApprove(invocation, file);
   if (isStudy) {
     const review = await reviewStudy(invocation, source, { ...group, vault, submitter });
     await confirmStudy(invocation, review.digest, studyPage(review, vault, group));
-    return decide(invocation, vault, review.decision);
+    return review.decision;
   }
   const planned = await plannedText(source, {}, group.catalogue, todayOption(invocation));
-  return decide(invocation, vault, { kind: 'add', submitter, usage, parameters, planned });
+  return { kind: 'add', submitter, usage, parameters, planned };
 };
 
-const approveNumber = async (
+const approvalOfNumber = async (
   invocation: Invocation<'parameter', 'plan-only'>,
   vault: string,
   numberText: string | undefined,
   group: Group,
-): Promise<StatementRequest> => {
+): Promise<Decision> => {
   const request = findRequest(await listRequests(invocation, vault), parseRequestNumber(numberText));
-  const reviewed = await reviewRequest(request, group.catalogue);
   // `planned` is the plan that this machine made from the request's text. Without it, the Vault
   // approves only the plan that the submitter sent.
-  const { planned: _ofText, ...planOnly } = reviewed;
-  const toApprove = invocation.flag('plan-only') ? planOnly : reviewed;
-  return approveRequest(invocation, vault, toApprove, invocation.texts('parameter').map(parseParameter));
+  const { planned } = invocation.flag('plan-only') ? {} : await reviewRequest(request, group.catalogue);
+  const parameters = invocation.texts('parameter').map(parseParameter);
+  return { kind: 'approve', number: request.number, planned, parameters, seen: [seenOf(request)] };
 };
 
 /**
@@ -159,7 +185,7 @@ const renew = async (
   if (!renewal) return invocation.out(`Request ${number} holds as it is.`);
   if (request.entry)
     return invocation.err(`Warning: print the entry ${request.entry.name} of spec.approvals again, to renew it.`);
-  await decide(invocation, vault, renewal);
+  await decide(invocation, vault, { ...renewal, seen: [seenOf(request)] });
   invocation.out(`Request ${number} has this release's plan now.`);
 };
 
@@ -181,12 +207,17 @@ const renewAll = async (invocation: Invocation, vault: string, { catalogue }: Gr
   if (approved.length === 0) invocation.err(`Vault ${vault} has no approved text.`);
 };
 
-const refuseMisplacedFlags = ({ text, flag }: Invocation<FileOption | 'file', 'plan-only' | 'renew'>): void => {
+const refuseMisplacedFlags = ({
+  text,
+  flag,
+}: Invocation<FileOption | 'file' | 'overturn', 'plan-only' | 'renew' | 'print'>): void => {
   const hasFile = text('file') !== undefined;
   if (flag('plan-only') && (hasFile || flag('renew')))
     throw new UsageError("--plan-only goes with a request's NUMBER.");
   if (flag('renew') && text('parameter') !== undefined)
     throw new UsageError("--parameter goes with NUMBER or -f. --renew keeps each approval's parameters.");
+  if (text('overturn') !== undefined && (flag('renew') || flag('print')))
+    throw new UsageError('--renew and --print overturn no decline. Leave out --overturn.');
   for (const name of ['lookup', 'today'] as const)
     if (!hasFile && text(name) !== undefined) throw new UsageError(`--${name} goes with -f.`);
 };
@@ -215,6 +246,7 @@ For a study, it shows the page and asks. The Vault then holds all steps within t
       help: 'the constants that this column is compared with may change; repeatable.\nCOLUMN=FROM..TO and COLUMN=A,B,C limit them',
     },
     'plan-only': { help: "approve only the request's plan, as you must if its text was not shown" },
+    overturn: { value: 'NUMBER', help: 'approve although this request was declined; a script needs it; repeatable' },
     print: { help: 'only print the entry for spec.approvals, and approve nothing; needs no pods/exec' },
     ...VOTED_TABLES_OPTION,
     renew: { help: 'plan all approved texts again, if the notes of an upgrade say so' },
@@ -241,10 +273,11 @@ For a study, it shows the page and asks. The Vault then holds all steps within t
 
     const group = await readGroup(invocation, vault);
     if (invocation.flag('renew')) return renewAll(invocation, vault, group);
-    const approved =
+    const decision =
       file === undefined
-        ? await approveNumber(invocation, vault, numberText, group)
-        : await approveFile(invocation, vault, file, group);
+        ? await approvalOfNumber(invocation, vault, numberText, group)
+        : await approvalOfFile(invocation, vault, file, group);
+    const approved = await approveKnowingly(invocation, vault, decision, group);
     invocation.out(group.requestText(await reviewRequest(approved, group.catalogue)));
   },
 });

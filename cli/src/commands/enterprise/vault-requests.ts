@@ -8,7 +8,7 @@ import { reviewRequest, type ReviewedRequest } from '@scs/client/sql';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
 import { formatOf, GENESIS_OPTIONS, VAULT_OPTIONS } from '../../shell/options.ts';
 import { addressOf } from '../../vault/log/read-log.ts';
-import { decide, listRequests, stillAllowing } from '../../vault/requests.ts';
+import { decline, listRequests } from '../../vault/requests.ts';
 import { reviewStudy } from '../../vault/study-review.ts';
 import { vaultName } from '../../vault/verb.ts';
 import { findRequest, parseRequestNumber, readGroup, readSqlOrStudy, studyPage } from './request-review.ts';
@@ -97,23 +97,9 @@ export const vaultDecline = defineCommand({
     const [name, numberText] = invocation.positionals;
     const vault = vaultName(name);
     const number = parseRequestNumber(numberText);
-    const declined = await decide(invocation, vault, {
-      kind: 'decline',
-      number,
-      reason: invocation.required('reason'),
-    });
-    invocation.out(`Request ${declined.number} is declined.`);
-    const requests = await listRequests(invocation, vault);
-    const ended = requests.filter(({ state, decidedAt }) => state === 'declined' && decidedAt === declined.decidedAt);
-    for (const other of ended)
-      if (!other.entry && other.number !== number)
-        invocation.out(`Request ${other.number} allowed it too, and is declined with it.`);
-    for (const entry of new Set(ended.flatMap((one) => one.entry?.name ?? [])))
-      invocation.out(`The entry ${entry} of spec.approvals allows nothing now. Remove it, if your manifest has it.`);
-    const others = stillAllowing(declined, requests);
-    if (others.length > 0)
-      invocation.err(
-        `Warning: other approvals still allow this statement: ${others.join(', ')}. See vault requests --all.`,
-      );
+    const reason = invocation.required('reason');
+    const { lines, warnings } = await decline(invocation, vault, { kind: 'decline', number, reason });
+    for (const line of lines) invocation.out(line);
+    for (const warning of warnings) invocation.err(warning);
   },
 });

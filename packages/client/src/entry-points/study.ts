@@ -6,7 +6,7 @@ export { costOfOrders, quoteWarnings, studyExplainLines, studyExplanation } from
 export { failingAt, isStudyText, readStudy, type StudyFile } from '../study/file.ts';
 export { GroupStudy, type FinishedStudy, type SavedRuns } from '../study/in-group.ts';
 export { briefWarningsOf, studyJson, studyText } from '../study/output.ts';
-export { studyToApprove } from '../study/owners-page.ts';
+export { ONLY_THIS_PAGE, studyToApprove } from '../study/owners-page.ts';
 export { planCohort, planSteps, type PlannedCohort, type PlannedStudy } from '../study/plan.ts';
 export { provenUnits, runProblem, totalChecks } from '../study/proven.ts';
 export { checkRunnable, ordersOf, quoteStudy, type StepQuote, type StudyQuote } from '../study/quote.ts';

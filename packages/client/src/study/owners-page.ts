@@ -57,9 +57,12 @@ const lossLines = ({ file, steps }: PlannedStudy, microRho: MicroRhoNumber, cont
   ];
 };
 
+/** It holds only for a submitter whose rule asks for approvals. */
+export const ONLY_THIS_PAGE =
+  'Under this approval the Vault computes only what this page lists, and stops at the total.';
 const SAFEGUARDS = [
   'The answers are totals with random noise, and hold no record.',
-  'Under this approval the Vault computes only what this page lists, and stops at the total.',
+  ONLY_THIS_PAGE,
   "People's consent and your rule for the submitter still apply.",
 ];
 const FREEDOM = 'any split of the total among the steps, repeating a step, and asking this Vault alone';

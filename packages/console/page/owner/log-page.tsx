@@ -4,16 +4,19 @@ import { useState } from 'preact/hooks';
 import type { ApiProblem } from '../../src/api.ts';
 import type { LogFilter } from '../../src/owner/api.ts';
 import { needsRuns, openingLines, spendingText, type ShownUse } from '../../src/owner/shown-use.ts';
+import { inUtc } from '../../src/owner/utc.ts';
 import { download } from '../download.ts';
-import { capitalizeFirst, formatMoment, shortSym, sym } from '../format.ts';
+import { capitalizeFirst, shortSym, sym } from '../format.ts';
 import { FactList, Heading, LoadedView } from '../parts.tsx';
 import { callApi, useApi, type ApiOutput } from '../server.ts';
-import { ProblemNotice } from '../trouble.tsx';
+import { ProblemNotice, titleOf } from '../trouble.tsx';
 import { Badge, stateText } from './badge.tsx';
+import { useVaultDraft } from './drafts.ts';
 import { useHasMoney } from '../has-money.ts';
 
 const NO_FILTER: LogFilter = { since: '', until: '', submitter: '', outcome: '', column: '' };
 const PAGE_SIZE = 50;
+const POLL_MS = 60_000;
 const MAX_SHOWN = 1600;
 
 /** Sums up a Task without SQL, whose terms are too long for a line. */
@@ -40,9 +43,9 @@ const factsOf = (use: ShownUse, hasMoney: boolean): (readonly [string, string])[
     ['partners', use.partners.join(', ')],
     ['budget', use.microRho === '0' ? 'None' : spendingText(use)],
     ['earnings', hasMoney ? earnings : ''],
-    ['reason', [use.reason, use.code && `(${use.code})`].filter(Boolean).join(' ')],
+    ['reason', use.reason ?? titleOf(use.code ?? '')],
     ['opened', openingLines(use).join(', ')],
-    ['output', use.outputTime ?? ''],
+    ['output', use.outputTime === null ? '' : inUtc(use.outputTime, 'second')],
     ['the masters differ', use.differences.join('; ')],
     ['task', use.task === null ? use.uid : `${use.task} (${use.uid})`],
     ['address', use.address],
@@ -56,7 +59,10 @@ const toneOf = (verified: ShownUse['verified']): string => {
 };
 
 const Verdict = ({ uid }: { readonly uid: string }): ComponentChildren => (
-  <LoadedView loaded={useApi('owner/verify', { uid })} doing="Verifying">
+  <LoadedView
+    loaded={useApi('owner/verify', { uid }, { everyMs: POLL_MS, until: ({ verified }) => verified !== 'open' })}
+    doing="Verifying"
+  >
     {({ verified, problem }) => (
       <p role="status" class={`verdict ${toneOf(verified)}`}>
         {verified === 'ok' && "Verified: the masters certified this line, and it is in the Vault's journal."}
@@ -74,7 +80,7 @@ const Line = ({ use }: { readonly use: ShownUse }): ComponentChildren => {
     <li>
       <details class="entry" onToggle={(event) => setOpen(event.currentTarget.open)}>
         <summary>
-          <span class="quiet">{use.time === null ? 'Time unknown' : formatMoment(use.time)}</span>
+          <span class="quiet">{use.time === null ? 'Time unknown' : inUtc(use.time, 'second')}</span>
           <b>{use.submitter}</b>
           <code>{use.statement ?? gistOf(use)}</code>
           <span class="quiet amount">{amountsText(use)}</span>
@@ -182,10 +188,10 @@ const UseList = ({ uses, limit, isPending, showOlder }: UseListProps): Component
 };
 
 export const LogPage = ({ session }: { readonly session: ApiOutput<'owner/session'> }): ComponentChildren => {
-  const [{ filter, limit }, setPage] = useState({ filter: NO_FILTER, limit: PAGE_SIZE });
+  const [{ filter, limit }, setPage] = useVaultDraft('log', { filter: NO_FILTER, limit: PAGE_SIZE });
   const [problem, setProblem] = useState<ApiProblem>();
   const [isSaving, setSaving] = useState(false);
-  const log = useApi('owner/log', { filter, limit }, { everyMs: 60_000, delayMs: 300 });
+  const log = useApi('owner/log', { filter, limit }, { everyMs: POLL_MS, delayMs: 300 });
   const save = async () => {
     if (isSaving) return;
     setSaving(true);
@@ -212,7 +218,8 @@ export const LogPage = ({ session }: { readonly session: ApiOutput<'owner/sessio
         onChange={(next) => setPage({ filter: next, limit: PAGE_SIZE })}
       />
       <ProblemNotice problem={problem} />
-      <LoadedView loaded={log} doing="Reading the log">
+      {/* After a problem, the last list may be that of other filters. */}
+      <LoadedView loaded={log.problem ? { problem: log.problem } : log} doing="Reading the log">
         {(uses) =>
           uses.length === 0 ? (
             <p class="card empty">{isFiltered ? 'No use fits these filters.' : 'Nobody has asked this Vault yet.'}</p>

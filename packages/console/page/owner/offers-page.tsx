@@ -1,26 +1,44 @@
 /** The screen on which owners show an offer to an audience, or withdraw it. */
 import { useState } from 'preact/hooks';
-import type { AudienceCard } from '../../src/owner/api.ts';
+import type { AudienceCard, ShownOffer } from '../../src/owner/api.ts';
+import { inUtc } from '../../src/owner/utc.ts';
+import { capitalizeFirst } from '../format.ts';
 import { Card, FactList, Heading, LoadedView } from '../parts.tsx';
 import { callApi, useApi } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
-import { useSend } from './use-send.ts';
+import { useVaultDraft } from './drafts.ts';
+import { EndingNotice } from './ending-notice.tsx';
+import { useSend, type Ending } from './use-send.ts';
 
-const dayOf = (time: string): string => time.slice(0, 10);
-const inUtc = (time: string): string => `${dayOf(time)} ${time.slice(11, 16)} UTC`;
+const NO_DRAFT = { text: '', code: '', until: '' };
 
 interface AudienceProps {
   readonly audience: AudienceCard;
-  readonly onChanged: () => void;
+  readonly onChanged: (ending: Ending) => void;
 }
 
-const Audience = ({ audience: { task, name, submitter, expires, offer }, onChanged }: AudienceProps) => {
-  const [draft, setDraft] = useState({ text: '', code: '', until: '' });
+const Audience = ({ audience: { task, name, submitter, expires, offer, obstacle }, onChanged }: AudienceProps) => {
+  const [draft, setDraft] = useVaultDraft(`offer ${task}`, NO_DRAFT);
   const { send, isSent, problem } = useSend(onChanged);
   const show = (event: Event) => {
     event.preventDefault();
-    void send(() => callApi('owner/offer', { task, ...draft, until: draft.until || undefined }));
+    void send(
+      () => callApi('owner/offer', { task, ...draft, until: draft.until || undefined }),
+      () => {
+        setDraft(NO_DRAFT);
+        return ['The offer is shown.'];
+      },
+    );
   };
+  const withdraw = (seen: ShownOffer) =>
+    void send(
+      () => callApi('owner/withdraw-offer', { task, seen }),
+      () => {
+        // Withdrawing is the way to correct an offer, so its words return to the form.
+        setDraft((typed) => (typed.text || typed.code ? typed : { ...typed, text: seen.text, code: seen.code }));
+        return ['The offer is withdrawn.'];
+      },
+    );
   const field = (key: keyof typeof draft) => ({
     value: draft[key],
     onInput: ({ currentTarget: { value } }: { currentTarget: HTMLInputElement }) =>
@@ -36,7 +54,8 @@ const Audience = ({ audience: { task, name, submitter, expires, offer }, onChang
       }
     >
       <ProblemNotice problem={problem} />
-      {offer ? (
+      {obstacle && <p class="trouble">{capitalizeFirst(obstacle)}.</p>}
+      {offer && (
         <>
           <FactList
             rows={[
@@ -46,12 +65,14 @@ const Audience = ({ audience: { task, name, submitter, expires, offer }, onChang
             ]}
           />
           <div class="row">
-            <button aria-disabled={isSent} onClick={() => void send(() => callApi('owner/withdraw-offer', { task }))}>
+            <button aria-disabled={isSent} onClick={() => withdraw(offer)}>
               Withdraw
             </button>
+            {draft.text && <p class="quiet">Your own text is kept, and returns if you withdraw this offer.</p>}
           </div>
         </>
-      ) : (
+      )}
+      {!offer && !obstacle && (
         <form class="stack close" onSubmit={show}>
           <label class="field">
             Text
@@ -62,8 +83,8 @@ const Audience = ({ audience: { task, name, submitter, expires, offer }, onChang
             <input type="text" required maxLength={64} {...field('code')} />
           </label>
           <label class="field">
-            Last day, if the offer ends before the audience
-            <input type="date" max={dayOf(expires)} {...field('until')} />
+            Last day (UTC), if the offer ends before the audience
+            <input type="date" max={expires.slice(0, 10)} {...field('until')} />
           </label>
           <div class="row">
             <button class="primary" aria-disabled={isSent}>
@@ -78,12 +99,18 @@ const Audience = ({ audience: { task, name, submitter, expires, offer }, onChang
 
 export const OffersPage = () => {
   const [changes, setChanges] = useState(0);
+  const [ending, setEnding] = useState<Ending>();
+  const onChanged = (ended: Ending): void => {
+    setEnding(ended);
+    setChanges((n) => n + 1);
+  };
   const audiences = useApi('owner/audiences', undefined, { everyMs: 30_000, version: changes });
   return (
     <>
       <Heading title="Offers">
         An audience's members find its offer on their page, while they consent to marketing. No name leaves the Vault.
       </Heading>
+      <EndingNotice ending={ending} />
       <LoadedView loaded={audiences} doing="Asking the Vault">
         {(cards) => (
           <>
@@ -91,7 +118,7 @@ export const OffersPage = () => {
               <p class="card empty">The Vault keeps no audience. One appears here when a submitter has selected it.</p>
             )}
             {cards.map((audience) => (
-              <Audience key={JSON.stringify(audience)} audience={audience} onChanged={() => setChanges((n) => n + 1)} />
+              <Audience key={JSON.stringify(audience)} audience={audience} onChanged={onChanged} />
             ))}
           </>
         )}

@@ -1,8 +1,9 @@
 /** The owners' first screen: uses, earnings, budgets, consents, sources and backups. */
 import { useState } from 'preact/hooks';
 import type { Overview, UsageBudget } from '../../src/owner/api.ts';
-import { capitalizeFirst, formatCount, formatMoment, number, shortSym, sym } from '../format.ts';
-import { Card, Figure, Heading, LoadedView, statusLines } from '../parts.tsx';
+import { inUtc } from '../../src/owner/utc.ts';
+import { capitalizeFirst, formatCount, number, shortSym, sym } from '../format.ts';
+import { Card, Figure, Heading, LoadedView, Paragraphs, statusLines } from '../parts.tsx';
 import { useApi } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
 import { MonthChart } from './month-chart.tsx';
@@ -115,7 +116,9 @@ const Consents = ({ overview: { consents, months } }: { readonly overview: Overv
             }))}
           />
           <p class="quiet">
-            In these months {total('granted')} granted and {total('revoked')} revoked. Erased people are not counted.
+            In these months {total('granted')} granted and {total('revoked')} revoked.{' '}
+            {selected.revokedBefore > 0 && `Another ${number(selected.revokedBefore)} had revoked earlier. `}
+            Erased people are not counted.
           </p>
         </>
       ) : (
@@ -125,36 +128,25 @@ const Consents = ({ overview: { consents, months } }: { readonly overview: Overv
   );
 };
 
-const Sources = ({ overview: { sources, imports } }: { readonly overview: Overview }) => (
+const Sources = ({ sources }: Pick<Overview, 'sources'>) => (
   <Card title="Sources">
     {sources.length === 0 ? (
       <p class="quiet">The manifest names no source that the Vault reads by itself.</p>
     ) : (
       <ul class="lines">{statusLines(sources)}</ul>
     )}
-    {imports.length > 0 && (
-      <table>
-        <thead>
-          <tr>
-            <th>Latest imports</th>
-            <th>Rows stored</th>
-          </tr>
-        </thead>
-        <tbody>
-          {imports.map(({ time, table, file, rows, stored }) => (
-            <tr>
-              <td>
-                {file}
-                <p class="quiet">
-                  {table} · {formatMoment(time)}
-                </p>
-              </td>
-              <td class="whole">{stored === rows ? number(rows) : `${number(stored)} of ${number(rows)}`}</td>
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    )}
+  </Card>
+);
+
+const Imports = ({ imports }: Pick<Overview, 'imports'>) => (
+  <Card title="Latest imports">
+    {imports.length === 0 && <p class="quiet">Nothing has been imported yet.</p>}
+    {imports.map(([headline = '', ...details]) => (
+      <div class="import">
+        <b>{capitalizeFirst(headline)}</b>
+        <Paragraphs class="quiet" of={details.map((line) => capitalizeFirst(line.trim()))} />
+      </div>
+    ))}
   </Card>
 );
 
@@ -170,52 +162,57 @@ const LastTile = ({ overview: { earned, submitters } }: { readonly overview: Ove
   </div>
 );
 
-export const OverviewPage = ({ vault, waiting }: { readonly vault: string; readonly waiting: number | undefined }) => (
-  <>
-    <Heading title="Overview">
-      How Vault {vault} is used<IfMoney>, and what it earns</IfMoney>.
-    </Heading>
-    <LoadedView loaded={useApi('owner/overview')} doing="Asking the Vault">
-      {(overview) => (
-        <>
-          {overview.suspended.map((name) => (
-            <p class="trouble" role="alert" key={name}>
-              {name} is suspended, because a Task failed or overran while it read records. <a href="#/log">The log</a>{' '}
-              shows that Task, and <code>kubectl symphony vault resume</code> ends the suspension.
-            </p>
-          ))}
-          {overview.tableNotices.map((notice) => (
-            <p class="trouble" role="alert" key={notice}>
-              {notice}
-            </p>
-          ))}
-          <div class="tiles">
-            <a class="card" href="#/requests">
-              <Figure value={waiting === undefined ? '…' : number(waiting)}>
-                {waiting === 1 ? 'request waits' : 'requests wait'} for you
-              </Figure>
-            </a>
-            <a class="card" href="#/log">
-              <Figure value={number(overview.answered)}>answered, of {formatCount(overview.uses, 'Task')}</Figure>
-            </a>
-            <a class="card" href="#/log">
-              <Figure value={number(overview.turnedAway)}>refused or not approved</Figure>
-            </a>
-            <LastTile overview={overview} />
-          </div>
-          <div class="halves">
-            <Budgets budgets={overview.budgets} />
-            <IfMoney>
-              <Earnings overview={overview} />
-            </IfMoney>
-            <Consents overview={overview} />
-            <Sources overview={overview} />
-            <Card title="Backups">
-              <ul class="lines">{statusLines([overview.backup])}</ul>
-            </Card>
-          </div>
-        </>
-      )}
-    </LoadedView>
-  </>
-);
+export const OverviewPage = ({ vault, waiting }: { readonly vault: string; readonly waiting: number | undefined }) => {
+  const loaded = useApi('owner/overview', undefined, { everyMs: 60_000 });
+  const asOf = loaded.value && <p class="quiet">As of {inUtc(loaded.value.time)}</p>;
+  return (
+    <>
+      <Heading title="Overview" beside={asOf}>
+        How Vault {vault} is used<IfMoney>, and what it earns</IfMoney>.
+      </Heading>
+      <LoadedView loaded={loaded} doing="Asking the Vault">
+        {(overview) => (
+          <>
+            {overview.suspended.map((name) => (
+              <p class="trouble" role="alert" key={name}>
+                {name} is suspended, because a Task failed or overran while it read records. <a href="#/log">The log</a>{' '}
+                shows that Task, and <code>kubectl symphony vault resume</code> ends the suspension.
+              </p>
+            ))}
+            {overview.tableNotices.map((notice) => (
+              <p class="trouble" role="alert" key={notice}>
+                {notice}
+              </p>
+            ))}
+            <div class="tiles">
+              <a class="card" href="#/requests">
+                <Figure value={waiting === undefined ? '…' : number(waiting)}>
+                  {waiting === 1 ? 'request waits' : 'requests wait'} for you
+                </Figure>
+              </a>
+              <a class="card" href="#/log">
+                <Figure value={number(overview.answered)}>answered, of {formatCount(overview.uses, 'Task')}</Figure>
+              </a>
+              <a class="card" href="#/log">
+                <Figure value={number(overview.turnedAway)}>refused or not approved</Figure>
+              </a>
+              <LastTile overview={overview} />
+            </div>
+            <div class="halves">
+              <Budgets budgets={overview.budgets} />
+              <IfMoney>
+                <Earnings overview={overview} />
+              </IfMoney>
+              <Consents overview={overview} />
+              <Sources sources={overview.sources} />
+              <Imports imports={overview.imports} />
+              <Card title="Backups">
+                <ul class="lines">{statusLines([overview.backup])}</ul>
+              </Card>
+            </div>
+          </>
+        )}
+      </LoadedView>
+    </>
+  );
+};

@@ -5,6 +5,7 @@ import { useHash } from '../hooks.ts';
 import { Heading } from '../parts.tsx';
 import { useApi, type ApiOutput } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
+import { VaultName } from './drafts.ts';
 import { LogPage } from './log-page.tsx';
 import { OffersPage } from './offers-page.tsx';
 import { OverviewPage } from './overview-page.tsx';
@@ -39,7 +40,7 @@ const Frame = ({ session }: { readonly session: ApiOutput<'owner/session'> }) =>
       </header>
       <main>
         {screen === 'overview' && <OverviewPage vault={session.vault} waiting={waiting} />}
-        {screen === 'requests' && <RequestsPage requests={requests} onDecided={() => setDecisions((n) => n + 1)} />}
+        {screen === 'requests' && <RequestsPage requests={requests} reload={() => setDecisions((n) => n + 1)} />}
         {screen === 'offers' && <OffersPage />}
         {screen === 'log' && <LogPage session={session} />}
       </main>
@@ -49,7 +50,12 @@ const Frame = ({ session }: { readonly session: ApiOutput<'owner/session'> }) =>
 
 const OwnerConsole = () => {
   const { value: session, problem } = useApi('owner/session');
-  if (session) return <Frame session={session} />;
+  if (session)
+    return (
+      <VaultName.Provider value={session.vault}>
+        <Frame session={session} />
+      </VaultName.Provider>
+    );
   return (
     <main>
       {problem && <Heading title="Console" />}

@@ -5,17 +5,20 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { RequestCard } from '../../src/owner/api.ts';
-import { formatMoment } from '../format.ts';
+import { inUtc } from '../../src/owner/utc.ts';
 import { Card, FactList, Heading, LoadedView } from '../parts.tsx';
 import { callApi, type Loaded } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
+import { ApproveButton } from './approve-button.tsx';
 import { Badge } from './badge.tsx';
+import { useVaultDraft } from './drafts.ts';
+import { EndingNotice } from './ending-notice.tsx';
 import { StudyReview } from './study-review.tsx';
-import { useSend } from './use-send.ts';
+import { useSend, type Ending } from './use-send.ts';
 
 interface DecisionProps {
   readonly request: RequestCard;
-  readonly onDecided: () => void;
+  readonly onDecided: (ending: Ending) => void;
 }
 
 const Statement = ({
@@ -34,13 +37,13 @@ const Statement = ({
 
 interface ReasonFormProps {
   readonly reason: string;
-  /** Undefined closes the form. */
-  readonly setReason: (reason: string | undefined) => void;
+  readonly setReason: (reason: string) => void;
+  readonly close: () => void;
   readonly verb: string;
   readonly isSent: boolean;
   readonly decline: (event: Event) => void;
 }
-const ReasonForm = ({ reason, setReason, verb, isSent, decline }: ReasonFormProps): ComponentChildren => {
+const ReasonForm = ({ reason, setReason, close, verb, isSent, decline }: ReasonFormProps): ComponentChildren => {
   const focusWhileEmpty = (input: HTMLInputElement | null): void => {
     if (reason === '') input?.focus();
   };
@@ -61,7 +64,7 @@ const ReasonForm = ({ reason, setReason, verb, isSent, decline }: ReasonFormProp
         <button class="primary" aria-disabled={isSent}>
           {verb}
         </button>
-        <button type="button" onClick={() => setReason(undefined)}>
+        <button type="button" onClick={close}>
           Cancel
         </button>
       </div>
@@ -69,50 +72,76 @@ const ReasonForm = ({ reason, setReason, verb, isSent, decline }: ReasonFormProp
   );
 };
 
-/** The buttons that approve or decline a waiting request, or withdraw an approved one. */
-const Decision = ({ request: { number, state, parameters }, onDecided }: DecisionProps): ComponentChildren => {
-  // The approval also covers statements that have other constants for these columns.
-  const [openColumns, setOpenColumns] = useState<readonly string[]>([]);
-  // The reason is undefined until the owner begins to decline.
-  const [reason, setReason] = useState<string>();
-  const { send, isSent, problem } = useSend(onDecided);
-  const approve = () => void send(() => callApi('owner/approve', { number, parameters: openColumns }));
+interface Draft {
+  /** The approval also covers statements that have other constants for these columns. */
+  readonly openColumns: readonly string[];
+  readonly reason: string;
+  readonly isDeclining: boolean;
+}
+const NO_DRAFT: Draft = { openColumns: [], reason: '', isDeclining: false };
+
+/** The buttons that approve a request, decline it, or withdraw its approval. */
+const Decision = ({ request, onDecided }: DecisionProps): ComponentChildren => {
+  const { review, number, state, parameters, canApprove } = request;
+  const [draft, setDraft] = useVaultDraft(`request ${number}`, NO_DRAFT);
+  const edit = (change: Partial<Draft>): void => setDraft({ ...draft, ...change });
+  const onEnded = (ending: Ending): void => {
+    if ('value' in ending) setDraft(NO_DRAFT);
+    onDecided(ending);
+  };
+  const { send, isSent, problem } = useSend(onEnded);
   const decline = (event: Event) => {
     event.preventDefault();
-    void send(() => callApi('owner/decline', { number, reason: reason ?? '' }));
-  };
-  const toggle = (column: string) =>
-    setOpenColumns(
-      openColumns.includes(column) ? openColumns.filter((one) => one !== column) : [...openColumns, column],
+    void send(
+      () => callApi('owner/decline', { review, reason: draft.reason }),
+      (sentences) => sentences,
     );
+  };
+  const openColumns = parameters.filter((column) => draft.openColumns.includes(column));
+  const toggle = (column: string) =>
+    edit({ openColumns: parameters.filter((one) => openColumns.includes(one) !== (one === column)) });
+  const canDecline = state === 'waiting' || state === 'approved';
   const verb = state === 'approved' ? 'Withdraw' : 'Decline';
+  const declineButton = canDecline && <button onClick={() => edit({ isDeclining: true })}>{verb}…</button>;
+  if (canDecline && draft.isDeclining)
+    return (
+      <div class="stack close decision">
+        <ProblemNotice problem={problem} />
+        <ReasonForm
+          reason={draft.reason}
+          setReason={(reason) => edit({ reason })}
+          close={() => edit({ isDeclining: false })}
+          verb={verb}
+          isSent={isSent}
+          decline={decline}
+        />
+      </div>
+    );
   return (
     <div class="stack close decision">
-      <ProblemNotice problem={problem} />
-      {reason === undefined ? (
-        <>
-          {parameters.map((column) => (
-            <label class="row">
-              <input type="checkbox" checked={openColumns.includes(column)} onChange={() => toggle(column)} />
-              <span>
-                Also with other values for <code>{column}</code>
-              </span>
-            </label>
-          ))}
-          <div class="row">
-            {state === 'waiting' && (
-              <button class="primary" aria-disabled={isSent} onClick={approve}>
-                Approve
-              </button>
-            )}
-            <button onClick={() => setReason('')}>{verb}…</button>
-            {state === 'waiting' && (
-              <p class="quiet">An approved statement can be asked as often as the budget allows.</p>
-            )}
-          </div>
-        </>
+      {parameters.map((column) => (
+        <label class="row">
+          <input type="checkbox" checked={openColumns.includes(column)} onChange={() => toggle(column)} />
+          <span>
+            Also with other values for <code>{column}</code>
+          </span>
+        </label>
+      ))}
+      {canApprove ? (
+        <ApproveButton
+          label={state === 'declined' ? 'Approve…' : 'Approve'}
+          review={review}
+          parameters={openColumns}
+          done={`Request ${number} is approved.`}
+          onEnded={onEnded}
+        >
+          {declineButton}
+          <p class="quiet">An approved statement can be asked as often as the budget allows.</p>
+        </ApproveButton>
       ) : (
-        <ReasonForm reason={reason} setReason={setReason} verb={verb} isSent={isSent} decline={decline} />
+        <div class="row">
+          {declineButton || <p class="quiet">To approve it again, give its entry in the manifest a new name.</p>}
+        </div>
       )}
     </div>
   );
@@ -122,7 +151,7 @@ const Decided = ({ request, onDecided }: DecisionProps): ComponentChildren => (
   <li>
     <details class="entry">
       <summary>
-        <span class="quiet">{formatMoment(request.time)}</span>
+        <span class="quiet">{inUtc(request.time)}</span>
         <b>{request.submitter}</b>
         <code>{request.statement ?? request.plan[0]}</code>
         <span class="quiet amount">Request {request.number}</span>
@@ -130,7 +159,7 @@ const Decided = ({ request, onDecided }: DecisionProps): ComponentChildren => (
       </summary>
       <div class="stack">
         <Statement request={request} />
-        {request.state === 'approved' && <Decision request={request} onDecided={onDecided} />}
+        <Decision key={request.review} request={request} onDecided={onDecided} />
       </div>
     </details>
   </li>
@@ -150,10 +179,10 @@ const RequestList = ({ cards, onDecided }: RequestListProps): ComponentChildren 
         <Card
           key={request.number}
           title={`Request ${request.number} of ${request.submitter}`}
-          beside={<p class="quiet">Waits until {formatMoment(request.time)}</p>}
+          beside={<p class="quiet">Waits until {inUtc(request.time)}</p>}
         >
           <Statement request={request} />
-          <Decision request={request} onDecided={onDecided} />
+          <Decision key={request.review} request={request} onDecided={onDecided} />
         </Card>
       ))}
       {decided.length > 0 && (
@@ -172,14 +201,22 @@ const RequestList = ({ cards, onDecided }: RequestListProps): ComponentChildren 
 
 interface RequestsPageProps {
   readonly requests: Loaded<readonly RequestCard[]>;
-  readonly onDecided: () => void;
+  readonly reload: () => void;
 }
-export const RequestsPage = ({ requests, onDecided }: RequestsPageProps): ComponentChildren => (
-  <>
-    <Heading title="Requests">A new statement of a submitter whose rule asks for approval waits here.</Heading>
-    <LoadedView loaded={requests} doing="Asking the Vault">
-      {(cards) => <RequestList cards={cards} onDecided={onDecided} />}
-    </LoadedView>
-    <StudyReview onDecided={onDecided} />
-  </>
-);
+export const RequestsPage = ({ requests, reload }: RequestsPageProps): ComponentChildren => {
+  const [ending, setEnding] = useState<Ending>();
+  const onDecided = (ended: Ending): void => {
+    setEnding(ended);
+    reload();
+  };
+  return (
+    <>
+      <Heading title="Requests">A new statement of a submitter whose rule asks for approval waits here.</Heading>
+      <EndingNotice ending={ending} />
+      <LoadedView loaded={requests} doing="Asking the Vault">
+        {(cards) => <RequestList cards={cards} onDecided={onDecided} />}
+      </LoadedView>
+      <StudyReview onDecided={onDecided} />
+    </>
+  );
+};

@@ -2,31 +2,32 @@
 import { useEffect, useState } from 'preact/hooks';
 import type { ApiReply } from '../../src/api.ts';
 import type { StudyPage } from '../../src/owner/api.ts';
-import { Card, FactList } from '../parts.tsx';
+import { Card, FactList, PrintButton } from '../parts.tsx';
 import { callApi, useApi } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
-import { useSend } from './use-send.ts';
+import { ApproveButton } from './approve-button.tsx';
+import type { Ending } from './use-send.ts';
 
-const Page = ({ page, onApproved }: { readonly page: StudyPage; readonly onApproved: () => void }) => {
-  const { send, isSent, problem } = useSend(onApproved);
-  const approve = () => send(() => callApi('owner/approve-study', { review: page.review }));
-  return (
-    <div class="study-page">
-      <Card title={page.heading}>
-        <FactList rows={page.facts} />
-        <ProblemNotice problem={problem} />
+type OnEnded = (ending: Ending) => void;
+
+const Page = ({ page, onEnded }: { readonly page: StudyPage; readonly onEnded: OnEnded }) => (
+  <div class="study-page">
+    <Card title={page.heading}>
+      <FactList rows={page.facts} />
+      {page.canApprove ? (
+        <ApproveButton label="Approve the study" review={page.review} done="The study is approved." onEnded={onEnded}>
+          <PrintButton />
+        </ApproveButton>
+      ) : (
         <div class="row">
-          <button class="primary" aria-disabled={isSent} onClick={() => void approve()}>
-            Approve the study
-          </button>
-          <button onClick={() => window.print()}>Print</button>
+          <PrintButton />
         </div>
-      </Card>
-    </div>
-  );
-};
+      )}
+    </Card>
+  </div>
+);
 
-export const StudyReview = ({ onDecided }: { readonly onDecided: () => void }) => {
+export const StudyReview = ({ onDecided }: { readonly onDecided: OnEnded }) => {
   const submitters = useApi('owner/submitters');
   const [submitter, setSubmitter] = useState('');
   const [file, setFile] = useState<{ readonly name: string; readonly text: string }>();
@@ -39,9 +40,11 @@ export const StudyReview = ({ onDecided }: { readonly onDecided: () => void }) =
     return () => void (isCurrent = false);
   }, [file, submitter, isChosen]);
   const open = async (chosen: File | undefined) => setFile(chosen && { name: chosen.name, text: await chosen.text() });
-  const onApproved = () => {
-    setSubmitter('');
-    onDecided();
+  const onEnded = (ending: Ending) => {
+    if ('value' in ending) setSubmitter('');
+    // After a stale approval, the file is reviewed again.
+    else setFile(file && { ...file });
+    onDecided(ending);
   };
   return (
     <>
@@ -68,7 +71,7 @@ export const StudyReview = ({ onDecided }: { readonly onDecided: () => void }) =
         )}
         {reply && 'problem' in reply && <ProblemNotice problem={reply.problem} />}
       </Card>
-      {reply && 'value' in reply && <Page key={reply.value.review} page={reply.value} onApproved={onApproved} />}
+      {reply && 'value' in reply && <Page key={reply.value.review} page={reply.value} onEnded={onEnded} />}
     </>
   );
 };

@@ -7,6 +7,8 @@ import type { ApiReply, HealthStatus } from '../api.ts';
 
 /** A submitter's request that the Vault's owners approve a statement or a study. */
 export interface RequestCard {
+  /** The id of the request as this card shows it. A decision names it, and fails if the request has changed. */
+  readonly review: string;
   readonly number: number;
   readonly submitter: string;
   readonly state: string;
@@ -18,14 +20,26 @@ export interface RequestCard {
   readonly isStudy: boolean;
   readonly plan: readonly string[];
   readonly facts: readonly (readonly [name: string, value: string])[];
+  readonly canApprove: boolean;
   /** The columns for which the owner may also approve other values than those in the statement. */
   readonly parameters: readonly string[];
 }
 
-export interface StudyPage extends Pick<RequestCard, 'facts'> {
-  /** The id of this review. An approval names it, and so applies to exactly this page. */
-  readonly review: string;
+export interface StudyPage extends Pick<RequestCard, 'review' | 'facts' | 'canApprove'> {
   readonly heading: string;
+}
+
+/** A decline that an approval would undo. */
+export interface Overturned {
+  /** The approval goes ahead once it lists this in `overturns`. */
+  readonly review: string;
+  readonly text: string;
+}
+
+export interface ShownOffer {
+  readonly text: string;
+  readonly code: string;
+  readonly expires: string;
 }
 
 /** The people whom a Task has selected, and the offer that the Vault shows to them. */
@@ -34,7 +48,9 @@ export interface AudienceCard {
   readonly name: string;
   readonly submitter: string;
   readonly expires: string;
-  readonly offer?: { readonly text: string; readonly code: string; readonly expires: string } | undefined;
+  readonly offer?: ShownOffer | undefined;
+  /** The reason why the Vault can't show an offer. */
+  readonly obstacle?: string | undefined;
 }
 
 export interface UsageBudget {
@@ -45,6 +61,8 @@ export interface UsageBudget {
 }
 
 export interface Overview {
+  /** The time at which the Vault was asked. */
+  readonly time: string;
   readonly months: readonly string[];
   /** The number of Tasks that asked this Vault. */
   readonly uses: number;
@@ -62,10 +80,13 @@ export interface Overview {
   readonly consents: readonly {
     readonly usage: string;
     readonly months: readonly { readonly people: number; readonly granted: number; readonly revoked: number }[];
+    /** The people whose revocation already stood before the first month. */
+    readonly revokedBefore: number;
   }[];
   readonly sources: readonly HealthStatus[];
   readonly backup: HealthStatus;
-  readonly imports: readonly { time: string; table: string; file: string; rows: number; stored: number }[];
+  /** Each has the lines of `vault imports`. */
+  readonly imports: readonly (readonly string[])[];
 }
 
 /** An empty text stands for any value. Days are in UTC, and both are included. */
@@ -87,13 +108,18 @@ export interface OwnerApi {
   'owner/overview'(): Overview;
   'owner/submitters'(): readonly { readonly name: string; readonly address: string }[];
   'owner/requests'(): readonly RequestCard[];
-  'owner/approve'(decision: { readonly number: number; readonly parameters: readonly string[] }): null;
+  /** Approves a request or a study, unless it returns declines that the owner has yet to overturn. */
+  'owner/approve'(decision: {
+    readonly review: string;
+    readonly parameters: readonly string[];
+    readonly overturns: readonly string[];
+  }): readonly Overturned[];
   'owner/review-study'(file: { readonly name: string; readonly text: string; readonly submitter: string }): StudyPage;
-  'owner/approve-study'(decision: Pick<StudyPage, 'review'>): null;
-  'owner/decline'(decision: { readonly number: number; readonly reason: string }): null;
+  'owner/decline'(decision: { readonly review: string; readonly reason: string }): readonly string[];
   'owner/audiences'(): readonly AudienceCard[];
+  /** Fails if the audience has an offer already. */
   'owner/offer'(offer: { task: string; text: string; code: string; until: string | undefined }): null;
-  'owner/withdraw-offer'(audience: Pick<AudienceCard, 'task'>): null;
+  'owner/withdraw-offer'(audience: { readonly task: string; readonly seen: ShownOffer }): null;
   'owner/log'(page: { readonly filter: LogFilter; readonly limit: number }): readonly ShownUse[];
   'owner/csv'(filter: LogFilter): string;
   'owner/verify'(use: { readonly uid: string }): Pick<ShownUse, 'verified' | 'problem'>;

@@ -13,7 +13,7 @@ const summary: VaultSummary = {
     { usage: 'analytics', month: '2026-05', granted: 2, revoked: 5 },
   ],
   sources: [{ name: 'orders', state: 'Current', late: 'nothing came for 3 days' }],
-  imports: [],
+  reports: [],
 };
 
 test("a submitter has left the least of its rule's share, the policy's share, and the Vault's rest", () => {
@@ -45,4 +45,10 @@ test('consents add up over the months, and a source that is late is not shown as
   const { consents, sources } = overviewOf(summary, String, Date.parse('2026-06-15'));
   expect(consents[0]?.months.slice(-3).map(({ people }) => people)).toEqual([10, 7, 7]);
   expect(sources).toEqual([{ name: 'orders', mood: 'bad', message: 'nothing came for 3 days' }]);
+});
+
+test('a revocation counts as one even if it came before the legal basis, and lowers no count of people', () => {
+  const changes = summary.consents.map((change, i) => ({ ...change, uncounted: i + 3 }));
+  const [shown] = overviewOf({ ...summary, consents: changes }, String, Date.parse('2026-06-15')).consents;
+  expect([shown?.revokedBefore, shown?.months.at(-2)]).toEqual([3, { granted: 2, revoked: 9, people: 7 }]);
 });

@@ -8,6 +8,7 @@ import type { DomainStatus, SourceStatus } from '@scs/protocol/resources';
 import { shownMonths, type VaultSummary } from '@scs/protocol/rules';
 import type { HealthStatus } from '../api.ts';
 import type { Overview, UsageBudget } from './api.ts';
+import { inUtc } from './utc.ts';
 
 type Odometer = NonNullable<z.infer<typeof DomainStatus>['odometers']>[number];
 type NameOf = (address: string) => string;
@@ -58,32 +59,27 @@ const consentsOf = ({ consents }: VaultSummary, months: readonly string[]): Over
   [...Map.groupBy(consents, ({ usage }) => usage)].map(([usage, changes]) => ({
     usage,
     months: months.map((month) => {
-      const { granted = 0, revoked = 0 } = changes.find((change) => change.month === month) ?? {};
+      const { granted = 0, revoked = 0, uncounted = 0 } = changes.find((change) => change.month === month) ?? {};
       const upToNow = changes.filter((change) => change.month <= month);
-      return { granted, revoked, people: upToNow.reduce((sum, change) => sum + change.granted - change.revoked, 0) };
+      const people = upToNow.reduce((sum, change) => sum + change.granted - change.revoked, 0);
+      return { granted, revoked: revoked + uncounted, people };
     }),
+    revokedBefore: changes.find(({ month }) => month === '')?.uncounted ?? 0,
   }));
 
-const minuteOf = (time = ''): string => `${time.slice(0, 16).replace('T', ' ')} UTC`;
-const sourceHealth = ({
-  name,
-  state,
-  late,
-  differs,
-  warning,
-  message,
-  lastReadTime,
-  overdueTime,
-}: SourceStatus): HealthStatus => {
-  const trouble = message ?? late ?? differs ?? warning;
-  if (overdueTime !== undefined) {
-    const stopNotice = `From ${minuteOf(overdueTime)} until these consents are read, the Vault takes no new Task.`;
-    return { name, mood: 'bad', message: message === undefined ? stopNotice : `${stopNotice} ${message}` };
-  }
-  if (trouble !== undefined) return { name, mood: 'bad', message: trouble };
+/** A read that has notes gets no tick. Those on consents can mean that somebody's objection stops nothing. */
+const sourceHealth = (source: SourceStatus, { reports }: VaultSummary): HealthStatus => {
+  const { name, state, late, differs, warning, message, lastReadTime = '', overdueTime, lastDelivery } = source;
+  const stop = overdueTime && `From ${inUtc(overdueTime)} until these consents are read, the Vault takes no new Task.`;
+  const troubles = [stop, message, late, differs, warning].filter(Boolean);
+  if (troubles.length > 0) return { name, mood: 'bad', message: troubles.join('\n') };
   if (state !== 'Current')
     return { name, mood: 'waiting', message: state === 'Reading' ? 'Being read.' : 'Not read yet.' };
-  return { name, mood: 'good', message: `Read at ${minuteOf(lastReadTime)}.` };
+  const read = `Read at ${inUtc(lastReadTime)}`;
+  if (!lastDelivery?.hasNotes) return { name, mood: 'good', message: `${read}.` };
+  const noted = reports.find((report) => report.source === name && report.notes.length > 0);
+  if (noted?.kind !== 'consents') return { name, mood: 'idle', message: `${read}. Its last import has notes.` };
+  return { name, mood: 'waiting', message: [`${read}. Its latest notes:`, ...noted.notes].join('\n') };
 };
 
 type Uses = VaultSummary['uses'];
@@ -94,10 +90,11 @@ export const overviewOf = (
   summary: VaultSummary,
   nameOf: NameOf,
   now: number,
-): Omit<Overview, 'backup' | 'budgets'> => {
-  const { uses, sources, imports } = summary;
+): Omit<Overview, 'backup' | 'budgets' | 'imports'> => {
+  const { uses, sources } = summary;
   const months = shownMonths(now);
   return {
+    time: new Date(now).toISOString(),
     months,
     uses: countOf(uses),
     answered: countOf(uses.filter(({ outcome }) => outcome === 'answered')),
@@ -115,7 +112,6 @@ export const overviewOf = (
       }))
       .toSorted((a, b) => Number(b.earned) - Number(a.earned)),
     consents: consentsOf(summary, months),
-    sources: sources.map(sourceHealth),
-    imports: imports.map((one) => ({ ...one, time: new Date(one.time).toISOString() })),
+    sources: sources.map((source) => sourceHealth(source, summary)),
   };
 };

@@ -99,12 +99,18 @@ export type StatementRequest = z.infer<typeof StatementRequest>;
 const catalogue = CataloguePin;
 /** A text, and the plan that the owner's own planner made of it. */
 const planned = z.object({ sql, sqlPlan, planner, catalogue });
+/** The fields that every decision on a request changes. */
+export const SeenRequest = StatementRequest.pick({ number: true, state: true, deadline: true, decidedAt: true });
+export type SeenRequest = z.infer<typeof SeenRequest>;
+
+/** A decision without `seen` may replace anything but a decline (`stale-decisions.ts`). */
+const Decided = z.object({ seen: z.array(SeenRequest).optional() });
 export const Decision = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('approve'), number: z.int(), parameters, planned: planned.optional() }),
-  z.object({ kind: z.literal('decline'), number: z.int(), reason }),
-  z.object({ kind: z.literal('add'), submitter: Address, usage: z.enum(usages), parameters, planned }),
-  z.object({ kind: z.literal('renew'), number: z.int(), sqlPlan, planner, catalogue }),
-  z.object({
+  Decided.extend({ kind: z.literal('approve'), number: z.int(), parameters, planned: planned.optional() }),
+  Decided.extend({ kind: z.literal('decline'), number: z.int(), reason }),
+  Decided.extend({ kind: z.literal('add'), submitter: Address, usage: z.enum(usages), parameters, planned }),
+  Decided.extend({ kind: z.literal('renew'), number: z.int(), sqlPlan, planner, catalogue }),
+  Decided.extend({
     kind: z.literal('study'),
     submitter: Address,
     usage: z.enum(usages),

@@ -34,5 +34,7 @@ export const ListedAudience = z.object({
   submitter: z.string(),
   expires: z.iso.datetime(),
   offer: Offer.optional(),
+  /** The reason why the Vault can't show an offer. */
+  obstacle: z.string().optional(),
 });
 export type ListedAudience = z.infer<typeof ListedAudience>;

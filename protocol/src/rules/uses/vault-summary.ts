@@ -11,7 +11,9 @@ export const VaultSummary = z.object({
   /** As `namespace/name`. */
   vault: z.string(),
   tables: z.array(z.object({ name: z.string(), usages: z.array(z.string()) })),
-  submitters: z.array(z.object({ address: z.string(), budgetPercent: z.number().optional() })),
+  submitters: z.array(
+    z.object({ address: z.string(), budgetPercent: z.number().optional(), needsApproval: z.boolean().optional() }),
+  ),
   /** Earnings are in base units of SYM. */
   uses: z.array(
     z.object({
@@ -22,15 +24,28 @@ export const VaultSummary = z.object({
       earnings: z.string(),
     }),
   ),
-  /** People whose consent began or ended in a month. The month is empty for all earlier ones. */
-  consents: z.array(z.object({ usage: z.string(), month: z.string(), granted: z.int(), revoked: z.int() })),
+  /**
+   * People whose consent began or ended in a month. The month is empty for all earlier ones. `uncounted` people revoked
+   * before any grant or legal basis had made them count.
+   */
+  consents: z.array(
+    z.object({
+      usage: z.string(),
+      month: z.string(),
+      granted: z.int(),
+      revoked: z.int(),
+      uncounted: z.int().optional(),
+    }),
+  ),
   sources: z.array(SourceStatus),
   /** The addresses of suspended submitters. */
   suspended: z.array(z.string()),
   /** Sentences about changed tables that need the owner. */
   tableNotices: z.array(z.string()).optional(),
-  /** The latest, newest first. */
-  imports: z.array(z.object({ time: z.int(), table: z.string(), file: z.string(), rows: z.int(), stored: z.int() })),
+  /** The reports of the latest imports, and each source's last one with notes. They come newest first. */
+  reports: z
+    .array(z.looseObject({ kind: z.string(), source: z.string(), notes: z.array(z.string()).readonly() }))
+    .default([]),
 });
 export type VaultSummary = z.infer<typeof VaultSummary>;
 

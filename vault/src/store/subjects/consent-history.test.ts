@@ -10,25 +10,28 @@ const no = (time: number, id = 1): string => `(${id}, 'marketing', false, ${time
 const history = async (consents: readonly string[]): Promise<readonly string[]> => {
   await insert({ consents: consents.join(), accounts: "SELECT DISTINCT id, '' FROM consents" });
   const counts = await consentHistory(sql, '2026-03', at('06-15'));
-  return counts.map(({ usage, month, granted, revoked }) => `${usage} ${month || 'before'} +${granted} -${revoked}`);
+  return counts.map(
+    ({ usage, month, granted, revoked, uncounted }) =>
+      `${usage} ${month || 'before'} +${granted} -${revoked}${uncounted ? ` (-${uncounted})` : ''}`,
+  );
 };
 
 test.each<[string, string[], string[]]>([
   ['the first instant', [yes(at('03-01'))], ['2026-03 +1 -0']],
   ['the instant before it', [yes(at('03-01') - 1)], ['before +1 -0']],
-  ['changes before it', [yes(at('01-01')), no(at('02-01'))], ['before +0 -0']],
+  ['changes before it', [yes(at('01-01')), no(at('02-01'))], ['before +0 -0 (-1)']],
   ['a time to come', [yes(at('09-01'))], ['2026-06 +1 -0']],
   ['three changes', [yes(at('04-01')), no(at('04-02')), yes(at('04-03'))], ['2026-04 +2 -1']],
   ['repeats', [yes(at('04-01')), yes(at('04-02')), no(at('04-03')), no(at('04-04'))], ['2026-04 +1 -1']],
-  ['a tie', [yes(at('04-01')), no(at('04-01'))], ['2026-04 +0 -0']],
-  ["another person's revocation", [yes(at('04-01')), no(at('04-02'), 2)], ['2026-04 +1 -0']],
+  ['a tie', [yes(at('04-01')), no(at('04-01'))], ['2026-04 +0 -0 (-1)']],
+  ["another person's revocation", [yes(at('04-01')), no(at('04-02'), 2)], ['2026-04 +1 -0 (-1)']],
 ])('the history of %s', async (_, consents, months) => {
   expect(await history(consents)).toEqual(months.map((month) => `marketing ${month}`));
 });
 
 test.each<[string, string, string[]]>([
   ['a later revocation', no(at('05-01')), ['marketing 2026-04 +1 -0', 'marketing 2026-05 +0 -1']],
-  ['an earlier revocation', no(at('03-01')), ['marketing 2026-03 +0 -0']],
+  ['an earlier revocation', no(at('03-01')), ['marketing 2026-03 +0 -0 (-1)']],
   ['an earlier grant', yes(at('03-01')), ['marketing 2026-03 +1 -0']],
   ['another person', yes(0, 2), ['marketing before +1 -0', 'marketing 2026-04 +1 -0']],
   ['another usage', yes(0, 1, 'training'), ['marketing 2026-04 +1 -0', 'training before +1 -0']],

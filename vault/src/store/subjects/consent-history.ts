@@ -16,7 +16,7 @@ const IN_RANGE = `id >= $from::BIGINT AND id < $from::BIGINT + ${ACCOUNTS_PER_RE
  *    in place of the person's decision, counts from when it was `stated`. So does a source's basis.
  *    Neither counts for a person who objects to another usage.
  * 2. `states` has one state per person, usage and moment. All times before `$first` are one moment.
- * 3. `changes` adds the state `before`.
+ * 3. `changes` adds the state `before`, which is NULL at a person's first moment.
  *
  * Changes before `$first` have the month ''. Future times count for the current month.
  */
@@ -33,9 +33,10 @@ const CHANGES_SQL = `
       QUALIFY stated IS NULL OR since = min(since) OVER (PARTITION BY c.id, c.usage)),
   states AS (
     SELECT id, usage, greatest(since, $first::BIGINT - 1) AS moment, ${LATEST_CONSENT_SQL} AS granted FROM dated GROUP BY ALL),
-  changes AS (SELECT *, lag(granted, 1, false) OVER (PARTITION BY id, usage ORDER BY moment) AS before FROM states)
+  changes AS (SELECT *, lag(granted) OVER (PARTITION BY id, usage ORDER BY moment) AS before FROM states)
   SELECT usage, CASE WHEN moment < $first::BIGINT THEN '' ELSE strftime(epoch_ms(least(moment, $now::BIGINT)), '%Y-%m') END AS month,
-      count(*) FILTER (granted AND NOT before) AS granted, count(*) FILTER (before AND NOT granted) AS revoked
+      count(*) FILTER (granted AND before IS NOT TRUE) AS granted, count(*) FILTER (before AND NOT granted) AS revoked,
+      count(*) FILTER (before IS NULL AND NOT granted) AS uncounted
     FROM changes GROUP BY ALL`;
 
 export const consentHistory = async (sql: Sql, firstMonth: string, now: number): Promise<VaultSummary['consents']> => {
@@ -46,11 +47,13 @@ export const consentHistory = async (sql: Sql, firstMonth: string, now: number):
     for (const row of await sql.rows(CHANGES_SQL, { ...period, clock: period.now, from })) {
       const group = { usage: String(row['usage']), month: String(row['month']) };
       const key = `${group.usage} ${group.month}`;
-      const { granted = 0, revoked = 0 } = counts.get(key) ?? {};
+      const { granted = 0, revoked = 0, uncounted = 0 } = counts.get(key) ?? {};
+      const allUncounted = uncounted + Number(row['uncounted']);
       counts.set(key, {
         ...group,
         granted: granted + Number(row['granted']),
         revoked: revoked + Number(row['revoked']),
+        ...(allUncounted > 0 && { uncounted: allUncounted }),
       });
     }
   return [...counts].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, count]) => count);

@@ -26,13 +26,17 @@ const ALL_USES = `(
 export type UseKey = Pick<VaultUse, 'time' | 'uid'>;
 const keyOf = (row: Row): UseKey => ({ time: Number(row['time']), uid: String(row['task']) });
 
-const CONDITIONS: Readonly<Record<keyof UseFilter, string>> = {
+/** `read` narrows `column` to one table. It is an item of a line's `reads`, as JSON. */
+export type StoredFilter = UseFilter & { readonly read?: string };
+
+const CONDITIONS: Readonly<Record<keyof StoredFilter, string>> = {
   since: 'time >= $since::BIGINT',
   until: 'time < $until::BIGINT',
   // The value lists the addresses of one submitter's keys.
   submitter: "list_contains(string_split($submitter, ','), submitter)",
   table: "list_contains(string_split(tables, '+'), $table)",
   column: "list_contains(string_split(columns, '+'), $column)",
+  read: 'task IN (SELECT task FROM uses WHERE contains(columns, $column) AND contains(line, $read))',
   outcome: 'outcome = $outcome',
   task: "$task IN (task, name, split_part(name, '/', 2))",
 };
@@ -40,14 +44,14 @@ const DECLINED_AT_ONCE_OR_LATER =
   "(outcome = $outcome OR (outcome = 'needs-approval' AND list_contains(string_split($declined, ' '), name)))";
 
 /** Turns a filter into SQL conditions and their parameters. `declined` is as in `readUses`. */
-const filterSql = (filter: UseFilter, declined: readonly string[]): { conditions: string[]; values: Values } => {
+const filterSql = (filter: StoredFilter, declined: readonly string[]): { conditions: string[]; values: Values } => {
   const conditions: string[] = [];
   const values: Record<string, string | bigint> = {};
   for (const [name, value] of Object.entries(filter)) {
     if (value === undefined) continue;
     values[name] = typeof value === 'number' ? BigInt(value) : value;
     const asksForDeclined = name === 'outcome' && value === 'declined';
-    conditions.push(asksForDeclined ? DECLINED_AT_ONCE_OR_LATER : CONDITIONS[name as keyof UseFilter]);
+    conditions.push(asksForDeclined ? DECLINED_AT_ONCE_OR_LATER : CONDITIONS[name as keyof StoredFilter]);
   }
   if (filter.outcome === 'declined') values['declined'] = declined.join(' ');
   return { conditions, values };
@@ -119,7 +123,7 @@ const LISTED_TASKS = "task IN (SELECT unnest(string_split($tasks, ' ')))";
  */
 export const readUses = async (
   sql: Sql,
-  query: UseQuery & { readonly limit: number },
+  query: UseQuery & StoredFilter & { readonly limit: number },
   declined: readonly string[],
 ): Promise<StoredUse[]> => {
   const { after, limit, verify: _verify, ...filter } = query;
@@ -148,6 +152,13 @@ const usesWithKeys = async (sql: Sql, keys: readonly UseKey[]): Promise<StoredUs
     uses.push({ ...line, reservation, events: events.get(key.uid)?.map(eventOf) ?? [] });
   }
   return uses;
+};
+
+/** Lists each combination of tables and columns that a use has read. */
+export const loggedNames = async (sql: Sql): Promise<{ tables: string[]; columns: string[] }[]> => {
+  const names = (cell: unknown): string[] => String(cell).split('+').filter(Boolean);
+  const rows = await sql.rows(`SELECT DISTINCT tables, columns FROM ${ALL_USES} ORDER BY ALL`);
+  return rows.map((row) => ({ tables: names(row['tables']), columns: names(row['columns']) }));
 };
 
 export const usesByMonth = async (sql: Sql): Promise<VaultSummary['uses']> => {

@@ -10,6 +10,7 @@ import type { World } from '@scs/protocol/testing/world.ts';
 import { PolicyCache } from '@scs/proto';
 import { silent as log } from '@scs/runtime/testing/loggers.ts';
 import { Dividends } from '../../dividends/dividends.ts';
+import { importReports } from '../../import/report.ts';
 import { Approvals, NOT_APPROVED } from '../../permissions/approvals.ts';
 import { Receipts } from '../../receipts/receipts.ts';
 import { readAuditView } from '../../store/budget/audit-view.ts';
@@ -67,6 +68,20 @@ export const vaultOf = async (store: VaultStore, world: World, manifest: VaultSp
   return { ...context, uses: new UseLog(context) };
 };
 
+/** The fixtures' summaries list the last five imports of records in this form. */
+const recordedImports = async (store: VaultStore): Promise<object[]> =>
+  (await importReports(store))
+    .filter(({ kind, takenBack }) => kind === 'records' && takenBack === null)
+    .slice(-5)
+    .toReversed()
+    .map(({ time, domain, file, rows, stored }) => ({
+      time: Date.parse(time),
+      table: domain,
+      file,
+      rows: Number(rows),
+      stored: Number(stored),
+    }));
+
 /** Returns as JSON what the Vault shows its owners and auditors. A proof stands as its digest. */
 export const shownToOwners = async ({ world, store, manifest, approvals, uses }: ReleasedVault): Promise<object> => {
   const check = useChecker(OURS, world.genesis, [policyInForce(world)]);
@@ -81,7 +96,7 @@ export const shownToOwners = async ({ world, store, manifest, approvals, uses }:
       proof: proof === undefined ? null : hash('sha256', proof),
       problem: line.journalProblem ?? (proof && check(line, proof)) ?? null,
     })),
-    summary: await uses.summary([]),
+    summary: { ...(await uses.summary([])), imports: await recordedImports(store) },
     audit: await readAuditView(store, scopes, undefined),
     ledger: await store.database.read((sql) =>
       sql.rows('SELECT subject, usage, reserved, spent FROM ledger JOIN subjects USING (id) ORDER BY 1, 2'),
