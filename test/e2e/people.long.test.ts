@@ -6,6 +6,7 @@ import { approvals } from './scenarios/approvals.ts';
 import { budget } from './scenarios/budget.ts';
 import { club } from './scenarios/campaign-lift.ts';
 import { hospitals } from './scenarios/hospitals.ts';
+import { offer } from './scenarios/offer.ts';
 import { receipts } from './scenarios/receipts.ts';
 import { restore } from './scenarios/failures/restore.ts';
 import { secrecy } from './scenarios/secrecy.ts';
@@ -17,6 +18,8 @@ useSystem(fullScript);
 inTurn('before any task', club);
 // Each of these counts what is spent for one usage, adds records, or changes the club's rules.
 together('people and their budgets', subjectRights, budget, receipts, approvals);
+// A browser drops its requests whenever a pod's interface comes or goes.
+inTurn('while no other task runs', offer);
 inTurn('before pods are replaced', secrecy);
 // No later scenario may need much budget.
 inTurn('under the policy study', hospitals);
