@@ -174,7 +174,7 @@ test('a new column is refused for free, also after a restore, and other question
 test('an image that a vote allows gets no records, until the owner installs it', async () => {
   const vault = await aVault();
   const { world } = vault;
-  await vault.start();
+  await vault.start({}, MEASUREMENT);
   vault.vote(ALLOW);
   const uid = world.submit(asking());
   await vault.show(world.task(uid));
@@ -190,6 +190,22 @@ test('an image that a vote allows gets no records, until the owner installs it',
   expect(await vault.open(uid, enclave)).toBe('opened');
 });
 
+test.each([
+  ['a new Kata', 'cd'.repeat(32)],
+  ['an image that the chart does not name', undefined],
+])('a task that could run in %s is refused for free, until the owner accepts that', async (_, installed) => {
+  const vault = await aVault();
+  const { terms, catalogues, store } = await vault.start({}, installed);
+  vault.vote(ALLOW);
+  expect(await vault.ask()).toBe('PolicyNotAccepted');
+  expect(await chargesOf(store)).toEqual([]);
+  await catalogues.learnInForce();
+  await vault.start({ measurements: [MEASUREMENT] }, installed);
+  expect(await vault.ask()).toBe('reserved');
+  await vault.start({ acceptedPolicy: terms.waitingPolicy!.pin }, installed);
+  expect(await vault.ask()).toBe('reserved');
+});
+
 test('a task that has no accepted image is refused for free', async () => {
   const vault = await aVault();
   const { terms, catalogues, store } = await vault.start();
@@ -202,7 +218,7 @@ test('a task that has no accepted image is refused for free', async () => {
 });
 
 test("a share of the noise needs every allowed image accepted, because it relies on other members' enclaves", async () => {
-  const started = await (await aVault()).start();
+  const started = await (await aVault()).start({}, MEASUREMENT);
   const { policy } = started.genesis;
   const voted = { ...policy, enclave: { ...policy.enclave, measurements: [MEASUREMENT, NEW_IMAGE] } };
   const plans = [{}, { sharedNoise: {} }, { join: {} }] as Parameters<typeof enclavesRefusal>[0][];

@@ -105,6 +105,13 @@ export class AcceptedTerms {
     };
   }
 
+  /** Whether the owner has said which measurement her cluster runs. On hardware, her nodes' Kata decides that. */
+  get knowsOwnMeasurement(): boolean {
+    const { installedImage, manifest } = this.#context;
+    const isInstalled = installedImage !== undefined && installedImage.length !== HOST_DATA_DIGITS;
+    return isInstalled || manifest.measurements.length > 0;
+  }
+
   /** Also set while the masters don't show the policy that the manifest names. */
   get waitingPolicy(): WaitingPolicy | undefined {
     const voted = this.#votedPolicy;

@@ -10,7 +10,7 @@ type Enclaves = Policy['enclave'];
 export interface ImagesContext {
   readonly genesis: Genesis;
   readonly manifest: Pick<VaultSpec, 'measurements'>;
-  readonly terms?: { readonly enclaves: Enclaves } | undefined;
+  readonly terms?: { readonly enclaves: Enclaves; readonly knowsOwnMeasurement: boolean } | undefined;
 }
 
 const HOW_TO_ACCEPT = 'the owner reads and accepts the change with "kubectl symphony vault accept"';
@@ -36,8 +36,8 @@ const sharesAny = (accepted: readonly string[] | undefined, allowed: readonly st
   !accepted || !allowed || allowed.some((image) => accepted.includes(image));
 
 /**
- * Refuses a task before it is charged, if its policy leaves no accepted image. A join's rows and a
- * share of the noise also rely on other members' enclaves, so there every allowed one must be accepted.
+ * Refuses a task before it is charged, if the Vault might have to refuse its own enclave afterwards. A join's rows and
+ * a share of the noise also rely on other members' enclaves, so there every allowed one must be accepted.
  */
 export const enclavesRefusal = (
   { join, sharedNoise }: Pick<Plan, 'join' | 'sharedNoise'>,
@@ -47,9 +47,12 @@ export const enclavesRefusal = (
   const accepted = acceptedEnclaves(context);
   if (!accepted) return undefined;
   const reliesOnOthers = join !== undefined || (sharedNoise && !sharedNoise.whole?.includes(context.store.vault));
+  const hasOwnMeasurement = context.terms?.knowsOwnMeasurement
+    ? sharesAny(accepted.measurements, allowed.measurements)
+    : allowed.measurements.every((one) => accepted.measurements.includes(one));
   const isAccepted = reliesOnOthers
     ? looserEnclaves(accepted, allowed).length === 0
-    : sharesAny(accepted.measurements, allowed.measurements) && sharesAny(accepted.hostData, allowed.hostData);
+    : hasOwnMeasurement && sharesAny(accepted.hostData, allowed.hostData);
   if (isAccepted) return undefined;
   return refusal(
     'PolicyNotAccepted',
