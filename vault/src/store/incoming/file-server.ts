@@ -8,6 +8,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 import { release } from '@scs/ingest';
 import { close, listen } from '@scs/runtime';
+import { Mutex } from '../database/mutex.ts';
 import type { EncryptedFile } from './encrypted-file.ts';
 
 const PIECE_BYTES = 256 * 1024;
@@ -16,6 +17,8 @@ interface Served {
   readonly file: EncryptedFile;
   /** Only for a file that may be written: the position of each part of its upload, the next one included. */
   readonly partStarts: number[] | undefined;
+  /** DuckDB repeats a part after a timeout. A stalled write of the first attempt must not land among the second's. */
+  readonly writing: Mutex;
 }
 
 const send = async ({ file }: Served, request: IncomingMessage, response: ServerResponse): Promise<void> => {
@@ -78,7 +81,7 @@ export class FileServer implements AsyncDisposable {
   serve(file: EncryptedFile, isWritable: boolean): { readonly url: string } & Disposable {
     const url = this.url + randomUUID();
     const { pathname } = new URL(url);
-    this.#served.set(pathname, { file, partStarts: isWritable ? [0] : undefined });
+    this.#served.set(pathname, { file, partStarts: isWritable ? [0] : undefined, writing: new Mutex() });
     return { url, [Symbol.dispose]: () => void this.#served.delete(pathname) };
   }
 
@@ -86,8 +89,8 @@ export class FileServer implements AsyncDisposable {
     const { pathname, searchParams } = new URL(request.url ?? '', 'http://localhost');
     const served = this.#served.get(pathname);
     if (!served) return void response.writeHead(404).end();
-    if (request.method === 'PUT')
-      return receive(served, Number(searchParams.get('partNumber') ?? 1), request, response);
+    const part = Number(searchParams.get('partNumber') ?? 1);
+    if (request.method === 'PUT') return served.writing.run(() => receive(served, part, request, response));
     if (request.method !== 'POST') return send(served, request, response);
     // An upload in parts begins and ends with a POST. DuckDB looks for one of these elements in each answer.
     response.end('<CompleteMultipartUploadResult><UploadId>1</UploadId></CompleteMultipartUploadResult>');
