@@ -1571,10 +1571,11 @@ topics:
           Name that Vault in [`spec.predecessor`](operate/vault-operations.md#renaming-a-vault-and-successors), or in
           `spec.notReplacing`.
       VaultSuperseded:
-        cause: A successor has taken over from this Vault, so its claims lack the later revocations and erasures.
+        cause: A successor of this Vault has claims. If it has run, this Vault lacks the later revocations and erasures.
         fix: |-
-          Delete it, and [remove its data](operate/vault-operations.md#removing-its-data). To use its name again, then
-          create it as the successor of its successor.
+          If the successor never started, as with `PredecessorUnusable`, delete the successor and
+          [remove its data](operate/vault-operations.md#removing-its-data). Otherwise do that with this Vault. To use
+          its name again, then create it as the successor of its successor.
       PredecessorRuns:
         cause: The Vault that `spec.predecessor` names, or its pod, still exists.
         fix: Delete that Vault, and keep its claims and its Secret. The successor then starts by itself.

@@ -20,16 +20,22 @@ interface PredecessorContext {
 const getVault = ({ cluster }: PredecessorContext, namespace: string, name: string, signal: AbortSignal) =>
   cluster.get<Vault & KubeObject>({ kind: kinds.scpKind('Vault'), namespace, name }, { signal });
 
-/** Returns the labels of the claims of other Vaults, deleted or not, about which the manifest says nothing. */
+/** Returns the labels of the claims of other Vaults, deleted or not, that the manifest does not account for. */
 const unnamedClaims = async ({ cluster }: PredecessorContext, { metadata, spec }: Vault, signal: AbortSignal) => {
   const selection = { namespace: metadata.namespace!, labelSelector: 'app.kubernetes.io/name=scs-vault', signal };
   const { items } = await cluster.list(kinds.PersistentVolumeClaim, selection);
-  const named = [metadata.name, spec.predecessor, ...(spec.notReplacing ?? [])];
-  return items.flatMap(({ metadata: { labels = {}, deletionTimestamp } }) => {
+  const claims = items.flatMap(({ metadata: { labels = {}, deletionTimestamp } }) => {
     const vault = labels['app.kubernetes.io/instance'];
-    const isUnnamed = vault !== undefined && !deletionTimestamp && !named.includes(vault);
-    return isUnnamed ? { vault, predecessor: labels[PREDECESSOR_LABEL] } : [];
+    return vault !== undefined && !deletionTimestamp ? { vault, predecessor: labels[PREDECESSOR_LABEL] } : [];
   });
+  // The predecessor's journal includes those of its own predecessors. Naming one of them would lose later revocations.
+  const inherited = new Set([spec.predecessor]);
+  for (const name of inherited) for (const claim of claims) if (claim.vault === name) inherited.add(claim.predecessor);
+  // After a reverted rename, one of those names is also the predecessor's successor.
+  for (const claim of claims)
+    if (claim.predecessor === spec.predecessor && spec.predecessor) inherited.delete(claim.vault);
+  const named = [metadata.name, ...inherited, ...(spec.notReplacing ?? [])];
+  return claims.filter(({ vault }) => !named.includes(vault));
 };
 
 /** A deleted Vault that the masters don't know, such as one of another group, may have had any table. */
@@ -64,7 +70,7 @@ export const predecessorProblem = async (
     if (successor === undefined) return undefined;
     return {
       reason: 'VaultSuperseded',
-      message: `Vault ${successor} has taken over from this one, whose claims lack the revocations since then. Delete this Vault and remove its data. To go back to this name, then create it with spec.predecessor: ${successor}.`,
+      message: `Vault ${successor} was created as this one's successor. If ${successor} never started, delete ${successor} and remove its data, and this Vault starts. Otherwise this Vault's claims lack the revocations since then: delete it and remove its data. To go back to this name, then create it with spec.predecessor: ${successor}.`,
     };
   }
   const { predecessor } = vault.spec;

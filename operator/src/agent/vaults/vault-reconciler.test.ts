@@ -10,6 +10,7 @@ import { PersistentVolumeClaim, scpKind } from '../../kube/kinds.ts';
 import type { StatefulSet } from '../../kube/objects.ts';
 import { MemoryCluster, type ApiRequest } from '../../kube/testing/memory-cluster.ts';
 import { aConfig } from '../testing/a-config.ts';
+import { PREDECESSOR_LABEL } from './objects/vault-claims.ts';
 import { reconcileVault, type VaultContext } from './vault-reconciler.ts';
 
 const vault: Vault = {
@@ -283,6 +284,40 @@ test('B8: a reverted rename does not bring back the old volume, and the old name
     await reconcile(cluster, {}, withSpec({ predecessor: 'buyers' }));
   expect(JSON.stringify(cluster.find('StatefulSet', 'vault-shoppers'))).toContain('journal-vault-buyers-0');
   expect(JSON.stringify(cluster.find('Vault', 'shoppers'))).not.toContain('VaultSuperseded');
+});
+
+test('B8: after a successor that never started, the old Vault is told to keep its data, and starts again', async () => {
+  const cluster = deletedShoppers();
+  const namespace = vault.metadata.namespace!;
+  await startOf(cluster, renamed({ predecessor: 'shoppers' }));
+  await prune(cluster, 'buyers');
+  await reconcile(cluster);
+  expect(JSON.stringify(cluster.find('Vault', 'shoppers'))).toContain(
+    'If buyers never started, delete buyers and remove its data',
+  );
+  const { items } = await cluster.list(PersistentVolumeClaim, { namespace });
+  for (const { metadata } of items.filter((claim) => claim.metadata.name.includes('buyers')))
+    await cluster.delete({ kind: PersistentVolumeClaim, namespace, name: metadata.name });
+  cluster.put(aDataKey({ key: 'a2V5' }));
+  await reconcile(cluster);
+  expect(cluster.find('StatefulSet', 'vault-shoppers')).toBeDefined();
+});
+
+test('B8: a Vault that was renamed before needs only its last name as predecessor', async () => {
+  const claimOf = (name: string, predecessor?: string) => {
+    const labels = {
+      'app.kubernetes.io/name': 'scs-vault',
+      'app.kubernetes.io/instance': name,
+      ...(predecessor && { [PREDECESSOR_LABEL]: predecessor }),
+    };
+    return anObject('PersistentVolumeClaim', `journal-vault-${name}-0`, {}, { labels });
+  };
+  const claims = () =>
+    new MemoryCluster([claimOf('guests'), claimOf('members', 'guests'), claimOf('shoppers', 'members')]);
+  expect(await startOf(claims(), renamed({ predecessor: 'members' }))).toBe('PredecessorUndecided');
+  expect(await startOf(claims(), renamed({ predecessor: 'shoppers' }))).toContain('journal-vault-shoppers-0');
+  const reverted = new MemoryCluster([claimOf('members', 'shoppers'), claimOf('shoppers', 'members')]);
+  expect(await startOf(reverted, renamed({ predecessor: 'members' }))).toBe('PredecessorUndecided');
 });
 
 test('B8: a successor waits for the end of its predecessor and of its pod', async () => {
