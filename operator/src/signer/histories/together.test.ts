@@ -130,6 +130,19 @@ test.for([new TypeError('a bug'), new ApiError('Conflict', 409, 'The Task has ch
   },
 );
 
+test('a stalled run whose room others have taken waits, and schedules keep to their half', async () => {
+  const signer = aSigner();
+  signer.clock.advance(340 * DAY_MS);
+  await signer.ask({ ...SHORT, ...SUM, schedule: MONTHLY }, 'stalled');
+  signer.masters.show(COMPLETED);
+  signer.failures.set('sign step', new ScsError('PlanChanged', 'A Vault has left.'));
+  await signer.after(100, 'stalled');
+  signer.failures.delete('sign step');
+  await inRounds(signer, applyMany(signer, 10, { schedule: MONTHLY }));
+  await inRounds(signer, ['stalled']);
+  expect(WHOLE - signer.masters.budget().left).toBeLessThanOrEqual(WHOLE / 2);
+});
+
 test('a schedule that anybody may have written takes no room', async () => {
   const signer = aSigner();
   const stranger = signer.apply({ ...SHORT, schedule: WEEKLY }, 'stranger');

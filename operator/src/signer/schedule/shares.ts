@@ -44,6 +44,8 @@ export interface Allocation {
   readonly budget: Budget;
   /** The part that all schedules may still take. */
   readonly allowance: number;
+  /** The holds exceed the schedules' part, as when others took a stalled run's room before it went on. */
+  readonly isOverdrawn: boolean;
 }
 
 interface Bid {
@@ -278,10 +280,20 @@ export const allocate = (situation: Situation): Allocation => {
   const taken = takenBySchedules(records, budget, nowMs) + heldForSchedules;
   const toSpend = left + awaited + sumOf(instalments.map(({ microRho }) => microRho));
   const base = hasNew ? Math.max(before.base, Math.min(whole, toSpend + taken)) : before.base;
-  const allowance = Math.max(0, Math.floor((base * terms.percent) / 100) - taken);
+  const ofSchedules = Math.floor((base * terms.percent) / 100);
+  const allowance = Math.max(0, ofSchedules - taken);
+  const isOverdrawn = taken > ofSchedules;
   const division = amountsOf(Math.min(allowance, toSpend), bids);
 
-  const allocation = { pool: { ...before, ...terms, base }, holdings: [], holds, unspent, budget, allowance };
+  const allocation = {
+    pool: { ...before, ...terms, base },
+    holdings: [],
+    holds,
+    unspent,
+    budget,
+    allowance,
+    isOverdrawn,
+  };
   const holdings = holdingsOf(bids, division, allocation, nowMs);
   const shares = Object.fromEntries(holdings.map(({ claim, share }) => [claim.record.id, share]));
   return { ...allocation, holdings, pool: { ...allocation.pool, shares } };

@@ -71,7 +71,8 @@ const leastOfRest = (
 const waitOf = (task: AppliedTask, id: string, microRho: number, allocation: Allocation): ScsError | undefined => {
   const { holds, budget, pool } = allocation;
   const own = holds.filter(({ record }) => record.id === id);
-  if (own.length > 0 && microRho <= allocation.unspent) return undefined;
+  const isCovered = microRho <= allocation.unspent && !(pool.shares[id] && allocation.isOverdrawn);
+  if (own.length > 0 && isCovered) return undefined;
   if (pool.shares[id]) return scheduleRefusal(task, id, microRho, allocation);
   const others = holds.filter((hold) => !own.includes(hold));
   return heldBackRefusal(task, microRho, allocation) ?? holdRefusal(microRho, others, budget);

@@ -102,4 +102,5 @@ export const anAllocation = (
   unspent: aBudget(budget).left,
   budget: aBudget(budget),
   allowance,
+  isOverdrawn: false,
 });
