@@ -42,7 +42,8 @@ system:serviceaccount:{{ .Release.Namespace }}:scs-signer
 
 {{/* Two releases can't own one object, so this name also keeps a second signer away from the same Tasks. */}}
 {{- define "signer.policy" -}}
-scs-signer-{{ .Values.taskNamespace }}
+{{- /* `helm lint` goes on without a taskNamespace, and needs a valid name. */ -}}
+scs-signer-{{ .Values.taskNamespace | default "unset" }}
 {{- end -}}
 
 {{/* Helm would print a million from a file of values as 1e+06. */}}

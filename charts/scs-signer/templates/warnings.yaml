@@ -1,4 +1,4 @@
-{{- $policy := print "scs-quorum-" .Values.taskNamespace }}
+{{- $policy := print "scs-quorum-" (.Values.taskNamespace | default "unset") }}
 # This policy only warns, and the signer does not rely on it.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
