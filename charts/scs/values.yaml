@@ -95,10 +95,13 @@ chain:
   # URLs of three Aptos fullnode REST APIs, ending in /v1, for masters 0, 1 and 2: nodes of different providers, so that none of them can mislead two masters. An entry may have two URLs with a comma between them, which must agree. Required unless chain.urlsSecret, chain.url or devnet.enabled, or the genesis names no chain.
   # @schema {type: array, maxItems: 3, items: {type: string, pattern: "^https?://[^ ,]+/v1(,https?://[^ ,]+/v1)?$"}}
   urls: []
-  # Name of a Secret with those URLs under `url-0`, `url-1` and `url-2`, in place of chain.urls: for providers that put the key into the URL. The nodes must be on port 443.
+  # Name of a Secret with those URLs under `url-0`, `url-1` and `url-2`, in place of chain.urls: for providers that put the key into the URL.
   # @schema {maxLength: 253}
   urlsSecret: ""
-  # URL of one fullnode for the masters of this cluster. If two use it, whoever runs it can stop them, and together with one lying master can mislead them.
+  # Ports of the nodes in that Secret, which the chart can't read: masters may go out to these.
+  # @schema {type: array, minItems: 1, maxItems: 8, items: {type: integer, minimum: 1, maximum: 65535}}
+  urlsSecretPorts: [443]
+  # URL of one fullnode for the masters of this cluster. On mainnet, two masters may share one only in a pilot.
   # @schema {pattern: "^(https?://[^ ]+/v1)?$"}
   url: ""
   # Address of the Move module `order`, which orders the masters' log; empty: that of the contracts.

@@ -13,6 +13,7 @@
 {{- if and $g.chain (not $nodes) }}{{ fail "chain.urls is required (Aptos fullnodes for masters 0, 1 and 2, ending in /v1), or devnet.enabled=true for development" }}{{ end -}}
 {{- if and .Values.chain.urlsSecret (or .Values.chain.urls .Values.chain.url .Values.devnet.enabled) }}{{ fail "chain.urlsSecret stands beside chain.urls, chain.url or devnet.enabled. Leave out all but one" }}{{ end -}}
 {{- if and .Values.chain.urls (ne (len .Values.chain.urls) 3) }}{{ fail (printf "chain.urls has %d entries: give three, for masters 0, 1 and 2" (len .Values.chain.urls)) }}{{ end -}}
+{{- if and (eq (toString ($g.chain).chainId) "1") (not $g.profile) }}{{ include "scs.ownNodes" . }}{{ end -}}
 {{- with include "scs.devnetProblem" . }}{{ fail . }}{{ end -}}
 {{- if not (or .Values.submitterNamespaces (include "scs.remoteSeats" .)) }}{{ fail "submitterNamespaces is required: the namespaces whose Tasks the masters serve, at least one" }}{{ end -}}
 {{- range $a := $g.actors }}
@@ -112,6 +113,13 @@ devnet.enabled=true without simulation=true: the devnet is no real chain and is 
 {{- else if $values.chain.urls }}{{ index $values.chain.urls .master }}
 {{- else }}{{ $values.chain.url }}
 {{- end }}
+{{- end -}}
+
+{{/* Fails if two masters of this cluster have the same chain nodes. The chart can't read those of chain.urlsSecret. */}}
+{{- define "scs.ownNodes" -}}
+{{- $nodes := list -}}
+{{- range include "scs.seats" . | splitList "," }}{{ $nodes = append $nodes (include "scs.chain" (dict "root" $ "master" (atoi .))) }}{{ end -}}
+{{- if lt (compact $nodes | uniq | len) (compact $nodes | len) }}{{ fail "two masters share a chain node on mainnet. Its provider could stop the group, and together with one lying master make the others decide differently. Give each master a node of another provider in chain.urls" }}{{ end -}}
 {{- end -}}
 
 {{- define "scs.containerSecurity" -}}

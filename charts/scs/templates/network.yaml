@@ -47,6 +47,7 @@ spec:
     {{- $url := urlParse . }}
     {{- $ports = append $ports (regexFind ":[0-9]+$" $url.host | trimPrefix ":" | default (eq $url.scheme "http" | ternary "80" "443")) }}
     {{- end }}
+    {{- if .Values.chain.urlsSecret }}{{ $ports = .Values.chain.urlsSecretPorts | default (list 443) }}{{ end }}
     {{- range $ports | uniq }}
     - ports: [{ port: {{ . }}, protocol: TCP }]
     {{- end }}

@@ -6,8 +6,8 @@ const SECRET = 'scs-chain-urls';
 
 /** A URL with a user, or with more path than /v1, may hold a provider's API key. */
 const mayHoldKey = (url: string): boolean => !/^https?:\/\/[^/@]+\/v1$/.test(url);
-/** The chart can't read a Secret's ports, and opens only this one. */
-const isOnPort443 = (url: string): boolean => url.startsWith('https:') && URL.canParse(url) && new URL(url).port === '';
+const portOf = (url: string): number =>
+  Number(/^https?:\/\/[^/]*:(\d+)\//.exec(url)?.[1] ?? (url.startsWith('https:') ? 443 : 80));
 
 /** The devnet runs beside master 0. */
 const runsDevnet = ({ chain }: GroupFile, { masters }: OwnHome): boolean =>
@@ -27,17 +27,14 @@ export const chainInstallation = (
   if (runsDevnet(group, home)) return { values: { simulation: true, devnet: { enabled: true } }, secrets: [] };
   const { urls = [] } = chain;
   const nodes = urls.flatMap((ofMaster) => ofMaster.split(','));
-  const inValues = { values: { chain: { urls } }, secrets: [] };
-  if (!nodes.some(mayHoldKey)) return inValues;
-  const fitsSecret = nodes.every(isOnPort443);
-  const files = fitsSecret ? 'settings.yaml' : 'settings.yaml, values.yaml';
-  warn(`Warning: if a node's URL holds a key, keep ${files} and the group's file out of Git.`);
-  if (!fitsSecret) return inValues;
+  if (!nodes.some(mayHoldKey)) return { values: { chain: { urls } }, secrets: [] };
+  warn("Warning: if a node's URL holds a key, keep settings.yaml and the group's file out of Git.");
   const secret = {
     apiVersion: 'v1',
     kind: 'Secret',
     metadata: { name: SECRET, namespace: SYSTEM_NAMESPACE },
     data: Object.fromEntries(urls.map((url, seat) => [`url-${seat}`, Buffer.from(url).toString('base64')])),
   };
-  return { values: { chain: { urlsSecret: SECRET } }, secrets: [secret] };
+  const urlsSecretPorts = [...new Set(nodes.map(portOf))];
+  return { values: { chain: { urlsSecret: SECRET, urlsSecretPorts } }, secrets: [secret] };
 };

@@ -291,7 +291,7 @@ test("a Gateway gets a route for each name, in its Service's namespace", async (
 });
 
 test('every pod that takes the proxy reads its password from the Secret', async () => {
-  const proxy = ['proxy.url=http://proxy.example:3128', 'proxy.urlSecret=proxy'];
+  const proxy = ['proxy.url=http://192.0.2.3:3128', 'proxy.urlSecret=proxy'];
   const pods = podsOf([
     ...(await helm.template('scs', { set: [...scs, ...proxy] })),
     ...(await helm.template('scs-enterprise', { namespace: 'alder', set: ['simulation=true', ...proxy] })),
@@ -349,6 +349,18 @@ test('N8: each master has the chain node that the values give it, and one of its
   expect(own.map(({ SCS_CHAIN_URL }) => SCS_CHAIN_URL)).toEqual([[a], [b, c], [d]]);
   const shared = await environments(`chain.url=${a}`);
   expect(shared.map(({ SCS_CHAIN_URL }) => SCS_CHAIN_URL)).toEqual([[a], [a], [a]]);
+});
+test('on mainnet, no two masters of a cluster share their node', async () => {
+  const genesis = { ...hardware, chain: { ...hardware.chain!, chainId: 1 } };
+  const urls = (...hosts: string[]): string => `chain.urls={${hosts.map((host) => `https://${host}/v1`).join()}}`;
+  for (const set of [real, [...base, urls('a', 'b', 'a')]])
+    expect(await helm.refusal('scs', { genesis, set })).toContain('masters share a chain node');
+  const oneSeat = ['masters.seats={1}', 'masters.addresses={a:443,b:443,c:443}'];
+  for (const set of [
+    [...base, urls('a', 'b', 'c')],
+    [...real, ...oneSeat],
+  ])
+    await expect(helm.template('scs', { genesis, set })).resolves.not.toEqual([]);
 });
 test('N1: no StatefulSet restarts its master by itself, as that would take two at once; one at a time may be evicted', async () => {
   const objects = await helm.template('scs', { genesis: hardware, set: real });

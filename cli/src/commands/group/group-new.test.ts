@@ -159,10 +159,11 @@ test('a later run writes what an interruption left out, and changes nothing else
 });
 
 test("a node's URL with a key goes into a Secret, and into no file that Git takes", async () => {
-  const urls = ['https://a.example/TOKEN/v1', 'https://b.example/v1', 'https://c.example/v1'];
+  const urls = ['https://a.example:8443/TOKEN/v1', 'https://b.example/v1', 'http://c.example/v1'];
   await found({ chain: { network: 'mainnet', urls } });
   expect(parse(read('study/values.yaml'))).toHaveProperty('chain', {
     urlsSecret: namesIn('study/secrets.yaml').at(-1),
+    urlsSecretPorts: [8443, 443, 80],
   });
   expect(parseAllDocuments(read('study/secrets.yaml')).at(-1)?.getIn(['data', 'url-0'])).toBe(btoa(urls[0]!));
   expect(Object.entries(written()).flatMap(([path, text]) => (text.includes('TOKEN') ? [path] : []))).toEqual([
@@ -171,12 +172,9 @@ test("a node's URL with a key goes into a Secret, and into no file that Git take
   expect(read('study/.gitignore')).toContain('settings.yaml');
 });
 
-test.each([
-  ['https://a.example/v1', /^$/],
-  ['https://a.example:8443/TOKEN/v1', /values.yaml.*out of Git/],
-])('%s stays in the values', async (url, warning) => {
-  const urls = [url, url, url];
-  expect((await found({ chain: { network: 'mainnet', urls } })).err).toMatch(warning);
+test("nodes' URLs without a key stay in the values", async () => {
+  const urls = ['https://a.example/v1', 'https://b.example:8443/v1', 'https://c.example/v1'];
+  expect((await found({ chain: { network: 'mainnet', urls } })).err).toBe('');
   expect(parse(read('study/values.yaml'))).toHaveProperty('chain', { urls });
 });
 
