@@ -73,7 +73,7 @@ ownersExec: auto
 openshift: false
 
 proxy:
-  # HTTP proxy through which the agent, Vaults and slices reach the masters, and whatever they call by HTTPS. Its port is opened in their NetworkPolicies.
+  # HTTP proxy through which the agent, Vaults and slices reach the masters, and whatever they call by HTTPS. With a DNS name, it needs networkPolicy.proxy.
   # @schema {pattern: "^(http://[A-Za-z0-9.-]+:[0-9]{1,5})?$"}
   url: ""
   # For a proxy that demands a password: a Secret whose key `url` has the same URL with credentials, as in `http://USER:PASSWORD@HOST:PORT`. Percent-encode both.
@@ -251,6 +251,9 @@ networkPolicy:
   # Where slices may reach the masters, as a list of NetworkPolicy peers. Empty: the masters' pods, and the IP addresses in `masters`. It is required if that has other DNS names than the chart's Services, unless a proxy carries them.
   # @schema {type: array, maxItems: 16, items: {type: object}}
   masters: []
+  # Where pods may reach the proxy, as a list of NetworkPolicy peers. Empty: the IP address in proxy.url. It is required if that has a DNS name. For a proxy in this cluster, select its pods.
+  # @schema {type: array, maxItems: 16, items: {type: object}}
+  proxy: []
   # Who may read the metrics of the agent and Vaults on port 8080: a list of NetworkPolicy peers. Empty: nobody.
   # @schema {type: array, maxItems: 16, items: {type: object}}
   metricsFrom: []

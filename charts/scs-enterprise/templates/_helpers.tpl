@@ -60,6 +60,15 @@
 {{- .Values.networkPolicy.masters | default (uniq $peers) | toJson -}}
 {{- end -}}
 
+{{/* Where the proxy is, as NetworkPolicy peers in JSON. */}}
+{{- define "enterprise.proxyPeers" -}}
+{{- $host := regexReplaceAll "^http://|:[0-9]+$" .Values.proxy.url "" -}}
+{{- if .Values.networkPolicy.proxy }}{{ toJson .Values.networkPolicy.proxy }}
+{{- else if regexMatch "^[0-9.]+$" $host }}[{"ipBlock": {"cidr": "{{ $host }}/32"}}]
+{{- else }}{{ fail "networkPolicy.proxy is required, because proxy.url has a DNS name, which a NetworkPolicy can't follow. Slices hold records, and would reach the proxy's port at any address. List the proxy's IP addresses, as in networkPolicy: { proxy: [{ ipBlock: { cidr: 192.0.2.3/32 } }] }, or select its pods if it runs in this cluster" }}
+{{- end }}
+{{- end -}}
+
 {{- define "enterprise.noProxy" -}}
 {{ concat (list ".svc" ".cluster.local" "localhost") (.Values.proxy.except | default list) | join "," }}
 {{- end -}}

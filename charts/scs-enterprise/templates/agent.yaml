@@ -200,6 +200,9 @@ spec:
             {{- with .Values.proxy.urlSecret }}
             - { name: SCS_PROXY_SECRET, value: {{ . | quote }} }
             {{- end }}
+            {{- if .Values.networkPolicy.enabled }}
+            - { name: SCS_PROXY_PEERS, value: {{ include "enterprise.proxyPeers" . | quote }} }
+            {{- end }}
             - { name: SCS_NO_PROXY, value: {{ include "enterprise.noProxy" . | quote }} }
             {{- include "enterprise.proxyEnv" . | nindent 12 }}
             {{- end }}

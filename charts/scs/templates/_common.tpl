@@ -71,13 +71,16 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{- end }}
 {{- end -}}
 
-{{/* The egress rules that every pod has: DNS, and the proxy's port. */}}
+{{/* The egress rules that every pod has: DNS, and the proxy. Only an enterprise's pods hold records, so only they need its address. */}}
 {{- define "scs.commonEgress" -}}
 {{- $port := .Values.openshift | default false | ternary 5353 53 -}}
 - to: {{ include "scs.dns" . }}
   ports: [{ port: {{ $port }}, protocol: UDP }, { port: {{ $port }}, protocol: TCP }]
 {{- with (.Values.proxy).url }}
 - ports: [{ port: {{ splitList ":" . | last }}, protocol: TCP }]
+  {{- if eq $.Chart.Name "scs-enterprise" }}
+  to: {{ include "enterprise.proxyPeers" $ }}
+  {{- end }}
 {{- end }}
 {{- end -}}
 

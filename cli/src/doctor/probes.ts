@@ -26,7 +26,7 @@ const ADVICE: Readonly<Record<string, string>> = {
   API: 'Name its port in networkPolicy.apiServerPorts.',
   chain: 'Check chain.urls, chain.apiKeySecret, proxy.url and your firewall.',
   master:
-    "Check proxy.url and proxy.urlSecret, your firewall, and that masters lists this group's addresses in their order.",
+    "Check proxy.url, proxy.urlSecret, networkPolicy.proxy, your firewall, and that masters lists this group's addresses in their order.",
   isolation: 'Install a CNI that enforces NetworkPolicies. Without one, every pod can reach any address.',
 };
 

@@ -75,6 +75,12 @@ const Environment = z.object({
   SCS_PROXY: z.url({ protocol: /^http$/ }).optional(),
   /** A Secret whose key `url` has the proxy's URL with its password. */
   SCS_PROXY_SECRET: z.string().optional(),
+  /** The proxy's addresses, as NetworkPolicy peers in JSON. A chart that makes no policies gives none. */
+  SCS_PROXY_PEERS: z
+    .string()
+    .pipe(JsonText)
+    .pipe(z.array(z.looseObject({})).min(1))
+    .optional(),
   SCS_NO_PROXY: z.string().default(''),
   /** A ConfigMap and its key, with a slash between them. */
   SCS_TRUSTED_CA: z
@@ -152,7 +158,12 @@ export interface AgentConfig {
   /** OpenShift gives each namespace its own user ids, and its DNS pods listen on port 5353. */
   readonly isOpenShift?: true;
   /** The way out of the cluster, and the hosts that are reached without it. */
-  readonly proxy?: { readonly url: string; readonly except: string; readonly secret?: string | undefined };
+  readonly proxy?: {
+    readonly url: string;
+    readonly except: string;
+    readonly secret?: string | undefined;
+    readonly peers?: readonly object[] | undefined;
+  };
   /** The ConfigMap and key with further authorities that Vaults trust. */
   readonly trustedCa?: string;
 }
@@ -198,7 +209,9 @@ export const readConfig = (environment: Readonly<Record<string, string | undefin
     sponsor: env.SCS_SPONSOR,
     dns: env.SCS_DNS,
     ...(env.SCS_OPENSHIFT && { isOpenShift: true }),
-    ...(env.SCS_PROXY && { proxy: { url: env.SCS_PROXY, except: env.SCS_NO_PROXY, secret: env.SCS_PROXY_SECRET } }),
+    ...(env.SCS_PROXY && {
+      proxy: { url: env.SCS_PROXY, except: env.SCS_NO_PROXY, secret: env.SCS_PROXY_SECRET, peers: env.SCS_PROXY_PEERS },
+    }),
     ...(env.SCS_TRUSTED_CA && { trustedCa: env.SCS_TRUSTED_CA }),
   };
 };

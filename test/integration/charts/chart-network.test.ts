@@ -173,6 +173,7 @@ test('A2: only on hardware, the agent reaches a warm pod even if none waits for 
 });
 
 const AT_MASTERS = { ...outside, cidr: '192.0.2.1/32' };
+const AT_PROXY = { ...outside, cidr: '192.0.2.3/32' };
 
 test('a real chain, another API server port, masters in another cluster, and who may scrape, follow the values', async () => {
   const hardware = aGenesis({ enclave: { kind: 'hardware', roots: ['a root'] } });
@@ -210,7 +211,7 @@ test.each([
   expect(hosts.filter((cidr) => mayConnect(own, parties.slice, { ...outside, cidr }, 7444))).toEqual(reached);
 });
 
-test.each([[[]], [['proxy.url=http://proxy.example:3128', 'proxy.except={.example}']]])(
+test.each([[[]], [['proxy.url=http://192.0.2.3:3128', 'proxy.except={.example}']]])(
   'A2: masters by name need their addresses, with %j',
   async (proxy) => {
     const set = ['simulation=true', 'masters={a.example:443,b.example:443,c.example:443}', ...proxy];
@@ -265,7 +266,7 @@ test("slices reach the registry and the segments' buckets where the values say s
 });
 
 test("OpenShift's DNS, a proxy and the control plane follow the values, for Vaults too", async () => {
-  const set = ['simulation=true', 'openshift=true', 'proxy.url=http://proxy.example:3128'];
+  const set = ['simulation=true', 'openshift=true', 'proxy.url=http://192.0.2.3:3128'];
   const from =
     'networkPolicy.apiServerFrom[0].namespaceSelector.matchLabels.kubernetes\\.io/metadata\\.name=monitoring';
   const { policies: other } = await policiesOf(
@@ -276,9 +277,28 @@ test("OpenShift's DNS, a proxy and the control plane follow the values, for Vaul
   const dns = networkPeerOf('openshift-dns', 'dns');
   for (const pod of [master, agent, vault, slice]) {
     expect([5353, 53].map((port) => mayConnect(other, pod, dns, port, 'UDP'))).toEqual([true, false]);
-    expect([other, policies].map((all) => mayConnect(all, pod, outside, 3128))).toEqual([true, false]);
+    expect([other, policies].map((all) => mayConnect(all, pod, AT_PROXY, 3128))).toEqual([true, false]);
   }
   expect(mayConnect(other, prometheus, master, 8080)).toBe(true);
+});
+
+test.each([
+  [['proxy.url=http://192.0.2.3:3128']],
+  [['proxy.url=http://proxy.example:3128', 'networkPolicy.proxy[0].ipBlock.cidr=192.0.2.3/32']],
+])("A2: an enterprise's pods reach the proxy's port only at the proxy, by %j", async (set) => {
+  const { policies: other } = await policiesOf(
+    { set: ['simulation=true', 'devnet.enabled=true', 'submitterNamespaces={retail}'] },
+    ['simulation=true', ...set],
+  );
+  for (const pod of [parties.slice, parties.vault, parties.agent])
+    expect([AT_PROXY, AT_MASTERS].map((to) => mayConnect(other, pod, to, 3128))).toEqual([true, false]);
+});
+
+test('A2: a proxy by name needs its addresses, unless the chart makes no policies', async () => {
+  const set = ['simulation=true', 'proxy.url=http://proxy.example:3128'];
+  expect(await helm.refusal('scs-enterprise', { set })).toContain('networkPolicy.proxy is required');
+  const rendered = await helm.template('scs-enterprise', { set: [...set, 'networkPolicy.enabled=false'] });
+  expect(configOf(rendered).proxy?.url).toBe('http://proxy.example:3128');
 });
 
 test.each([
@@ -291,11 +311,21 @@ test.each([
       'simulation=true',
       'masters={a.example:443,b.example:443,c.example:443}',
       'networkPolicy.masters[0].ipBlock.cidr=192.0.2.1/32',
-      'proxy.url=http://proxy.example:3128',
+      'proxy.url=http://192.0.2.3:3128',
       `proxy.except={${ending}}`,
     ],
   );
   for (const pod of [parties.vault, parties.slice]) expect(mayConnect(other, pod, AT_MASTERS, 443)).toBe(isOpen);
+});
+
+test.each([
+  [[], 443],
+  [['chain.urlsSecretPorts={8443}'], 8443],
+])("masters reach a Secret's nodes by %j on port %i", async (ports, port) => {
+  const set = ['simulation=true', 'submitterNamespaces={retail}', 'networkPolicy.apiServerPorts={6443}'];
+  const rendered = await helm.template('scs', { namespace: 'scs', set: [...set, 'chain.urlsSecret=nodes', ...ports] });
+  const own = rendered.filter(({ kind }) => kind === 'NetworkPolicy').map(networkPolicy);
+  expect([443, 8443].filter((one) => mayConnect(own, parties.master, outside, one))).toEqual([port]);
 });
 
 test('https without a port means 443', async () => {

@@ -17,12 +17,7 @@ const placed = [
   'priorityClassName=high',
 ];
 const watched = ['alerts.enabled=true', 'alerts.runbookUrl=https://docs.example/t', 'dashboard.enabled=true'];
-const company = [
-  'openshift=true',
-  'proxy.url=http://proxy.example:3128',
-  'proxy.except={.corp}',
-  'trustedCa.configMap=ca',
-];
+const company = ['openshift=true', 'proxy.url=http://192.0.2.3:3128', 'proxy.except={.corp}', 'trustedCa.configMap=ca'];
 const both = [
   'simulation=true',
   ...company,
@@ -71,7 +66,7 @@ test("pods take OpenShift's ids and the proxy, and masters and Vaults the compan
     const { env = [], volumeMounts } = spec!.initContainers?.[0] ?? spec!.containers[0]!;
     const variables = Object.fromEntries(env.map(({ name, value }) => [name, value]));
     expect(variables, metadata.name).toMatchObject({
-      https_proxy: 'http://proxy.example:3128',
+      https_proxy: 'http://192.0.2.3:3128',
       no_proxy: '.svc,.cluster.local,localhost,.corp',
       NODE_USE_ENV_PROXY: '1',
     });

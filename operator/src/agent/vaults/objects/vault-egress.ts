@@ -19,7 +19,7 @@ export const mastersEgress = (masters: readonly string[], proxy: AgentConfig['pr
 export const proxyEgress = (proxy: AgentConfig['proxy']): object[] => {
   if (!proxy) return [];
   const port = Number(new URL(proxy.url).port || 80);
-  return [{ ports: [tcp(port)] }];
+  return [{ ...(proxy.peers && { to: proxy.peers }), ports: [tcp(port)] }];
 };
 
 /**
