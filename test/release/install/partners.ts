@@ -31,6 +31,7 @@ const found = async (operator: Party): Promise<string> => {
     loadBalancers: true,
     enterprises: [{ name: 'alder', contributesCompute: true }],
     submitters: [{ name: 'roastery', kubernetesUsers: [user], allocation: 1000 }],
+    submitterNamespaces: ['roastery'],
   };
   writeFileSync(join(operator.folder, 'group.yaml'), stringify(group));
   await operator.run(`
