@@ -15,7 +15,14 @@ import { nameOf, seedPeople } from './seed.ts';
 const VISITORS = 32;
 const PICTURE_BYTES = 300_000;
 const FIRST_LOAD = ['consents', 'held', 'uses', 'keys', 'words', 'receipts', 'offers'];
-const CORRECTION = { date: '2025-12-30', total: 700, items: [{ name: 'latte', quantity: 1, cents: 700 }] };
+const latteFor = (cents: number) => ({
+  date: '2025-12-30',
+  total: cents,
+  items: [{ name: 'latte', quantity: 1, cents }],
+});
+const STORED = latteFor(700);
+/** With the stored receipt's total, the Vault would take a new one for the same purchase. */
+const ANOTHER = latteFor(800);
 const ACTS = ['an upload', 'keeping a receipt', 'a first load of the page', 'an erasure'] as const;
 
 /** A prime stride scatters the visitors over the Vault's people. */
@@ -49,7 +56,7 @@ const visitorOf = (port: number, token: string, agent: https.Agent): Visitor => 
       const receipt = await ask('POST', 'receipts', randomBytes(PICTURE_BYTES / 2).toString('hex'));
       uploaded = (receipt as { document: string }).document;
     },
-    keep: () => ask('PUT', `receipts/${uploaded}`, JSON.stringify(CORRECTION)),
+    keep: () => ask('PUT', `receipts/${uploaded}`, JSON.stringify(ANOTHER)),
     revoke: () => ask('PUT', 'consents/marketing', '{"state":"revoked"}'),
     erase: () => ask('POST', 'erase', '{"confirm":"erase"}'),
   };
@@ -71,7 +78,7 @@ const startVault = async (people: number, cleanup: AsyncDisposableStack): Promis
   let total = 1000;
   await aCannedReader(vault, () => aReceipt({ total: sure(total++) }), onEnd);
   const { document } = await receipts.add({ subject: 'ann', name: 'a.jpg', content: randomBytes(99) });
-  await receipts.keep('ann', document, CORRECTION);
+  await receipts.keep('ann', document, STORED);
   await receipts.sendDueBatches();
   await step(`${people} people`, () => seedPeople(store, people));
 
