@@ -92,7 +92,9 @@ const Check = ({ receipt, ...props }: ReceiptProps & { receipt: Receipt }) => {
       setTwin({ message: messageOf(error), correction });
     });
   };
-  const discard = async () => {
+  const discard = async (correction: ReceiptCorrection) => {
+    // A removed receipt keeps its reward, so the Vault must first learn that this one is a copy.
+    if (state === 'kept') await session.ask('PUT', path, { ...correction, isAnotherPurchase: true });
     await session.ask('DELETE', path);
     await close(props);
     return texts.storedOnce;
@@ -113,7 +115,7 @@ const Check = ({ receipt, ...props }: ReceiptProps & { receipt: Receipt }) => {
           <p>{twin.message}</p>
           <Hint>{texts.twinChoices(session.hasRewards)}</Hint>
           <Actions>
-            <Button kind="primary" does={discard}>
+            <Button kind="primary" does={() => discard(twin.correction)}>
               {texts.same}
             </Button>
             <Button does={() => send({ ...twin.correction, isAnotherPurchase: true })}>{texts.another}</Button>

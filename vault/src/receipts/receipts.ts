@@ -45,7 +45,7 @@ import {
   twinsOf,
   type ReceiptToKeep,
 } from './receipt-rows.ts';
-import { claimReward, repeatOf, UNSCORED_CLAIMS, type Claimant } from './rewards.ts';
+import { claimReward, repeatOf, UNSCORED_CLAIMS, withdrawClaim, type Claimant } from './rewards.ts';
 import { DAY_MS, saveParseTask, saveVerdicts, sendBatch } from './tasks.ts';
 
 export interface ReceiptsOptions extends StatementSender, ImagesContext {
@@ -340,6 +340,8 @@ export class Receipts {
     if (twin && !acceptsTwins) return new RequestRefused('ReceiptKnown', twinMessage(twin));
 
     const repeats = await repeatOf(sql, { id, subject, purchase }, all, store.keys.subjectKey);
+    // A misread copy has passed as new, and her correction shows that its purchase has a reward.
+    if (before.isKept && twin && repeats === 'Rewarded') await withdrawClaim(sql, id);
     const producer = await claimReward(sql, receipt, claimant, repeats);
     await keepReceipt(sql, { ...receipt, producer }, store.catalogue, store.columnsOf(RECEIPT_DOMAIN));
     await store.ensureRoomToAttach();

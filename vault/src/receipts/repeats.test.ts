@@ -8,6 +8,7 @@ import { GENESIS_TIME } from '@scs/protocol/testing/genesis.ts';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { aReadingGenesis, aReceipt, sure } from '@scs/protocol/testing/parse.ts';
 import { Dividends } from '../dividends/dividends.ts';
+import { openSubjectExport } from '../store/subjects/subject-export.ts';
 import { readSubjectUses } from '../store/subjects/subject-view.ts';
 import { ENTERPRISE, OURS } from '../testing/a-group.ts';
 import { aCannedReader, aReadingVault } from '../testing/a-reading-vault.ts';
@@ -105,5 +106,36 @@ test('C4, K4: after an erasure she sees no earlier access, and only later purcha
   expect((await keep(TIMELESS)).reward).toEqual({ state: 'none', message: expect.stringContaining('erased') });
   expect(await closeEpoch()).toBe('0');
   await keep(aReceipt({ date: sure('2026-01-02') }));
+  expect(await closeEpoch()).toBe('5000');
+});
+
+test('C4, K4: half an emoji in a typed name stops no later receipt, export or removal', async () => {
+  const { vault, add, keep } = await aVault();
+  const { document } = await add(TIMED);
+  const typed = { merchant: 'Café \\ud83c \\\ud83c', date: '2025-12-31', total: 1050, items: [] };
+  await vault.receipts.keep('ann', document, typed);
+  const exported = await openSubjectExport(vault.store, 'ann', []);
+  const pages = await Array.fromAsync(exported.receipts).finally(() => exported.close());
+  expect(pages).toMatchObject([[{ fields: { merchant: { value: typed.merchant.toWellFormed() } } }]]);
+  await expect(keep(TIMELESS)).rejects.toThrow('ReceiptKnown');
+  expect((await vault.receipts.remove('ann', document)).total).toBe(1);
+});
+
+test('K4: a misread copy loses its claim once she corrects it, scored or not', async () => {
+  const { vault, keep, add, closeEpoch } = await aVault();
+  const confirm = (document: string, total: number, isAnotherPurchase = false) =>
+    vault.receipts.keep('ann', document, { date: '2025-12-31', total, items: [], isAnotherPurchase });
+  const keepMisread = async (total: number) =>
+    confirm((await add({ ...TIMELESS, total: sure(total) })).document, total);
+  const first = await keep(TIMED);
+  await closeEpoch();
+  const scored = await keepMisread(1850);
+  await vault.receipts.sendDueBatches();
+  const claimed = await keepMisread(7050);
+  for (const { document } of [scored, claimed]) {
+    await expect(confirm(document, 1050)).rejects.toThrow('ReceiptKnown');
+    expect((await confirm(document, 1050, true)).reward.message).toContain('earns once');
+  }
+  expect((await confirm(first.document, 1050)).reward.state).toBe('earned');
   expect(await closeEpoch()).toBe('5000');
 });

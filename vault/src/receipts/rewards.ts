@@ -73,6 +73,10 @@ export const repeatOf = async (
   return isRewarded ? 'Rewarded' : undefined;
 };
 
+/** Takes back a person's claim, unless its reward is fixed. */
+export const withdrawClaim = (sql: Sql, id: bigint): Promise<void> =>
+  sql.run(`UPDATE parse_tasks SET account = NULL WHERE id = ${id} AND by_person AND earned IS NULL`);
+
 /**
  * Claims the reward of a receipt that is being kept, and returns the producer of its records. A
  * claim by the enterprise cannot be taken over.

@@ -43,10 +43,16 @@ export interface StoredPurchase {
   readonly purchase: Purchase;
 }
 
+/**
+ * The column `fields` of `receipts`, as JSON. DuckDB refuses half an emoji, which a typed name may end in. Escaped
+ * backslashes are rewritten first, so that none is taken for the start of such a half.
+ */
+export const FIELDS_JSON = String.raw`regexp_replace(replace(fields, '\\', '\u005c'), '\\ud[89a-f]..', chr(65533), 'g')::JSON`;
+
 export const purchasesOf = async (sql: Sql, subject: bigint): Promise<StoredPurchase[]> => {
   const brief = (json: string): string => `json_merge_patch(${json}, '{"text":null,"items":null}')::VARCHAR`;
   const rows = await sql.rows(
-    `SELECT id, state, ${brief('reading')} AS reading, ${brief('fields')} AS fields FROM receipts WHERE subject = ${subject}`,
+    `SELECT id, state, ${brief('reading')} AS reading, ${brief(FIELDS_JSON)} AS fields FROM receipts WHERE subject = ${subject}`,
   );
   return rows.map(({ id, state, reading, fields }) => {
     const read = Seen.parse(JSON.parse(String(reading)));

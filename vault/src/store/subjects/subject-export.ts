@@ -28,6 +28,7 @@ import type { VaultStore } from '../vault-store.ts';
 import { CopiedRows } from '../attachments/copied-rows.ts';
 import type { ExportPart } from '../personal-data/declaration.ts';
 import { declaredTables } from '../personal-data/tables.ts';
+import { FIELDS_JSON } from '../receipts/purchases.ts';
 
 export type Pages<T> = AsyncIterable<readonly T[]>;
 /** The caller adds the name and the earnings. */
@@ -52,7 +53,7 @@ const PAGE_ROWS = 2_000;
 /** An ID that matches no account. */
 const NO_ACCOUNT = -1n;
 
-const RECEIPTS = `SELECT d.time, json_object('document', d.document, 'state', r.state, 'fields', r.fields::JSON, 'reading', r.reading::JSON,
+const RECEIPTS = `SELECT d.time, json_object('document', d.document, 'state', r.state, 'fields', ${FIELDS_JSON}, 'reading', r.reading::JSON,
     'account', if(t.by_person, nullif(t.account, '${SELF}'), NULL), 'earned', if(t.by_person, t.earned::VARCHAR, NULL))::VARCHAR AS receipt
   FROM receipts r JOIN documents d USING (id, subject) JOIN parse_tasks t USING (id, subject) WHERE r.subject = $id::BIGINT`;
 
