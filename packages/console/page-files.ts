@@ -7,9 +7,13 @@ import { basename, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { build, type Metafile, type Plugin } from 'esbuild';
 
-/** The sections of docs/troubleshooting.md, by reason. */
+/** Captures the text of `[text](target)`. */
+const LINK = /\[([^\]]+)\]\([^)]+\)/g;
+
+/** The sections of docs/troubleshooting.md, by reason. The page can't follow their links, so it gets no targets. */
 const runbooks = (): string => {
-  const sections = readFileSync(join(import.meta.dirname, '../../docs/troubleshooting.md'), 'utf8').split(/^#+ /m);
+  const text = readFileSync(join(import.meta.dirname, '../../docs/troubleshooting.md'), 'utf8');
+  const sections = text.replace(LINK, '$1').split(/^#+ /m);
   return JSON.stringify(sections.map((section) => /^(\w+)\n(.+)/s.exec(section.trim())?.slice(1)).filter(Boolean));
 };
 

@@ -134,7 +134,8 @@ describe('SQL', () => {
 test('T6: a refusal has its reason and runbook, and what a user wrote stays text', async () => {
   await openTask('refused');
   await expectText(card('Timeline'), MARKUP);
-  await activate(page.locator('summary', { hasText: 'Runbook: UnknownBucket' }));
+  await activate(card('Timeline').locator('summary', { hasText: 'What this means' }).first());
+  await expectText(card('Timeline'), 'the code is UnknownBucket');
   expect(await page.locator('main img').count()).toBe(0);
   await expectUsable('refused');
 });

@@ -89,8 +89,17 @@ const storageLines = ({ rows, stored, duplicates, replaced, deleted, takenBack }
   return lines;
 };
 
+const REASONS: Readonly<Record<string, string>> = {
+  Missing: 'a required value is missing',
+  TypeInvalid: "the value can't be read as the column's type",
+  OutOfRange: "the value is outside the column's range",
+  TooLong: 'the text is too long',
+  ValueUnknown: 'neither the mapping nor the table lists the value',
+  Erased: 'the person was erased',
+  RevokedBySubject: 'the person has revoked this consent',
+};
 const unmatchedLine = ({ column, rows, firstRow, reason }: Report['unmatched'][number]): string =>
-  `not mapped: ${column} in ${counted(rows, 'row')}, first in row ${firstRow} (${reason})`;
+  `not mapped: ${column} in ${counted(rows, 'row')}, first in row ${firstRow} (${REASONS[reason] ?? reason})`;
 
 export const importLines = (printed: unknown): string[] => {
   const report = Report.parse(printed);

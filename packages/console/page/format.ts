@@ -1,6 +1,7 @@
 /** Formats names, numbers and times for display. */
 import type { TaskName } from '../src/api.ts';
 
+export { stateText } from '../src/plain-words.ts';
 export { capitalizeFirst, humanize } from '../src/titles.ts';
 
 const NUMBER = new Intl.NumberFormat('en', { maximumFractionDigits: 2 });

@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { StatusTone, HealthStatus, TableRows } from '../src/api.ts';
 import type { Loaded } from './server.ts';
 import { Runbook, ProblemNotice } from './trouble.tsx';
-import { capitalizeFirst, number, humanize } from './format.ts';
+import { capitalizeFirst, number, stateText } from './format.ts';
 
 interface Titled {
   readonly title: string;
@@ -131,7 +131,7 @@ export const toneOfState = (state: string): StatusTone => {
   return state === 'rejected' || state === 'timed_out' ? 'bad' : 'waiting';
 };
 export const StateBadge = ({ state }: { readonly state: string }): ComponentChildren => (
-  <span class={`badge ${toneOfState(state)}`}>{capitalizeFirst(humanize(state))}</span>
+  <span class={`badge ${toneOfState(state)}`}>{capitalizeFirst(stateText(state))}</span>
 );
 
 interface FigureProps {

@@ -5,7 +5,7 @@ import { Heading, toneOfState, StateBadge, Switch, usePagedItems, Waiting } from
 import { GENERATED_NAME, questionsOf, type Question } from './questions.ts';
 import type { TaskListState } from './server.ts';
 import { ProblemNotice } from './trouble.tsx';
-import { formatCount, linkTo, formatMinute, number, humanize, sym } from './format.ts';
+import { formatCount, linkTo, formatMinute, number, humanize, stateText, sym } from './format.ts';
 
 const FILTERS = { All: undefined, Running: 'waiting', Completed: 'good', Failed: 'bad' } as const;
 
@@ -62,7 +62,7 @@ interface SearchableQuestion extends Question {
 }
 const withSearchText = (question: Question): SearchableQuestion => {
   const { namespace, name, title, about, state, incomplete = '', note = '' } = question.lead;
-  const text = `${namespace}/${name} ${title} ${about} ${humanize(state)} ${incomplete} ${note}`;
+  const text = `${namespace}/${name} ${title} ${about} ${stateText(state)} ${incomplete} ${note}`;
   return { ...question, searchText: text.toLowerCase() };
 };
 

@@ -27,7 +27,7 @@ import { Proof } from './proof.tsx';
 import { questionsOf, type Question } from './questions.ts';
 import { useApi, type Around } from './server.ts';
 import { openInEditor } from './sql/draft.ts';
-import { formatCount, formatMinute, formatMoment, humanize, linkTo, sym } from './format.ts';
+import { formatCount, formatMinute, formatMoment, linkTo, stateText, sym } from './format.ts';
 import { useHasMoney } from './has-money.ts';
 
 /** The steps of the task, and what each Vault and each round did. */
@@ -61,7 +61,7 @@ const History = ({ row, steps, vaults, rounds }: TaskView): ComponentChildren =>
 const chargeLine = ({ name, state, charged, prepares }: TaskRow): HealthStatus => ({
   name,
   mood: toneOfState(state),
-  message: [prepares ? 'Finds keys or bounds' : 'Answers', charged ? sym(charged) : humanize(state)].join(', '),
+  message: [prepares ? 'Finds keys or bounds' : 'Answers', charged ? sym(charged) : stateText(state)].join(', '),
 });
 
 interface TaskProps {

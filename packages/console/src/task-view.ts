@@ -8,6 +8,7 @@ import { describePlan } from '@scs/client/sql';
 import { PRESENTATION, unverifiedPresentation } from '@scs/client/tasks';
 import { coverageNote, coverageOfStatus, STAGES, taskSummary } from '@scs/client/status';
 import type { StatusTone, TaskRow, TaskView } from './api.ts';
+import { rejectionText, titleOfProblem } from './plain-words.ts';
 import { capitalizeFirst, firstComment, titleOfColumns } from './titles.ts';
 
 const MAX_NAMED_BUCKETS = 3;
@@ -97,7 +98,7 @@ export const rowOf = (task: Task, ownAddress: string | undefined): TaskRow => {
     usage: spec.usage,
     state: status?.state ?? 'submitted',
     mine: spec.submitter === ownAddress,
-    note: status?.state === 'completed' ? undefined : (taskSummary(task).waitingFor ?? status?.reason),
+    note: status?.state === 'completed' ? undefined : (taskSummary(task).waitingFor ?? titleOfProblem(status?.reason)),
     incomplete: coverageNote(coverageOfStatus(status)),
     charged: status?.fee?.charged,
     provisional: status?.result?.provisional,
@@ -106,18 +107,30 @@ export const rowOf = (task: Task, ownAddress: string | undefined): TaskRow => {
   };
 };
 
+/** A stage without `done` shows the masters' message, which has figures. */
+const STAGE_WORDS: Readonly<Record<string, { readonly name: string; readonly done?: string }>> = {
+  Accepted: { name: 'Accepted', done: 'A registered submitter has signed the question.' },
+  Resolved: { name: 'Planned' },
+  Dispatched: { name: 'Started', done: 'The Vaults may compute their parts.' },
+  Verified: { name: 'Checked', done: 'The result is there, and its proof was checked.' },
+};
+
 /** The first stage that is not reached either waits or has failed. Later such stages are idle. */
 const stepsOf = (task: Task): TaskView['steps'] => {
   const { conditions, waitingFor, deadline, message, reason } = taskSummary(task);
   const stageConditions = STAGES.map((type) => conditions.find((condition) => condition.type === type));
   const firstUnmet = stageConditions.findIndex((condition) => condition?.status !== 'True');
-  return STAGES.map((name, i) => {
+  return STAGES.map((stage, i) => {
+    const { name = stage, done } = STAGE_WORDS[stage] ?? {};
     const condition = stageConditions[i];
-    if (condition?.status === 'True')
-      return { name, mood: 'good', message: condition.message, at: condition.lastTransitionTime };
+    if (condition?.status === 'True') {
+      // The later messages of a training say how its rounds ran, and why they stopped.
+      const plain = task.status?.training && i > 0 ? undefined : done;
+      return { name, mood: 'good', message: plain ?? condition.message, at: condition.lastTransitionTime };
+    }
     if (i !== firstUnmet) return { name, mood: 'idle', message: '' };
     return waitingFor === undefined
-      ? { name: `Not ${name.toLowerCase()}`, mood: 'bad', message: message ?? '', reason }
+      ? { name: `Not ${name.toLowerCase()}`, mood: 'bad', message: rejectionText(message ?? ''), reason }
       : { name, mood: 'waiting', message: waitingFor, reason: condition?.reason, until: deadline };
   });
 };
@@ -128,6 +141,14 @@ const MOODS: Readonly<Record<string, StatusTone>> = {
   running: 'waiting',
   refused: 'bad',
   failed: 'bad',
+};
+const VAULT_STATES: Readonly<Record<string, string>> = {
+  asked: 'Was asked, and has not answered.',
+  reserved: 'Has agreed to take part.',
+  ready: 'Has begun to compute its part.',
+  released: 'Has delivered its part.',
+  late: 'Delivered nothing in time.',
+  absent: 'Did not answer in time.',
 };
 export const viewOf = (task: Task, ownAddress: string | undefined): TaskView => {
   const { apiVersion, kind, metadata, spec, status = {} } = task;
@@ -140,7 +161,7 @@ export const viewOf = (task: Task, ownAddress: string | undefined): TaskView => 
     vaults: (status.vaults ?? []).map(({ vault, state, reason, message }) => ({
       name: vault,
       mood: MOODS[state] ?? 'idle',
-      message: message ?? state,
+      message: message ?? VAULT_STATES[state] ?? state,
       reason,
     })),
     rounds: (status.training?.rounds ?? []).map(({ task: name, outcome, charged }) => ({

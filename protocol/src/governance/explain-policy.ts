@@ -34,7 +34,7 @@ const yearlyInOneVault = (policy: Policy): bigint =>
  */
 export const oddsSentence = (
   policy: Policy,
-  guess = 'Whoever asks can try to guess whether a named person is in one particular Vault.',
+  guess = 'Whoever asks can try to guess whether a named person is in one particular data store.',
 ): string => {
   const percent = bestGuessPercent(yearlyInOneVault(policy));
   return percent < 100
@@ -49,10 +49,10 @@ const factOddsSentence = (policy: Policy): string => {
   const inAll = bestFactGuessPercent(yearlyMicroRho(policy));
   const guess = 'They can also try to guess a fact about a person whom they know to be there, such as a diagnosis.';
   if (inOne === 100) return `${guess} The answers of one year can make that guess all but certain.`;
-  const aboutOne = `${guess} If one Vault records the fact, they are right in at most ${inOne} of 100 cases.`;
+  const aboutOne = `${guess} If one data store records the fact, they are right in at most ${inOne} of 100 cases.`;
   if (vaultsPerPerson === 1) return aboutOne;
   const aboutAll = inAll < 100 ? `they are right in at most ${inAll}` : 'the guess can be all but certain';
-  return `${aboutOne} If ${vaultsPerPerson} Vaults record it, ${aboutAll}.`;
+  return `${aboutOne} If ${vaultsPerPerson} data stores record it, ${aboutAll}.`;
 };
 
 function* totalLossSentences(record: PolicyRecord, now: number): Generator<string> {
@@ -60,7 +60,7 @@ function* totalLossSentences(record: PolicyRecord, now: number): Generator<strin
   const since = granted || epoch === 0 ? 'the group began' : 'this version of the rules came into force';
   yield `Losses add up over the years. Since ${since}, the budgets have allowed ${lossUnder(policy, totalMicroRho(record, now))} in all.`;
   if (!policy.privacy.yearlyLimit)
-    yield 'These rules state no yearly limit. Each time the masters vote to bring budgets back early, more can be lost.';
+    yield 'These rules state no yearly limit. With each vote to bring budgets back early, more can be lost.';
 }
 
 function* limitSentences(record: PolicyRecord, now: number | undefined): Generator<string> {
@@ -111,7 +111,7 @@ const assumptionSentences = (policy: Policy, budgetedUsages: readonly Usage[]): 
   const { vaultsPerPerson: most, colludingEnterprises: colluding } = policy.privacy;
   if (most === undefined || budgetedUsages.length === 0) return [];
   const loss = (times: bigint): string => lossUnder(policy, times * yearlyMicroRho(policy));
-  const promise = `Companies keep their data in Vaults. These limits hold in full for a person whose data is in up to ${most} of them, and nobody checks how many hold a person.`;
+  const promise = `Companies keep their data in data stores, called Vaults. These limits hold in full for a person whose data is in up to ${most} of them, and nobody checks how many hold a person.`;
   if (colluding === undefined)
     return [
       `${promise} Beyond that, the budget grows with the number of Vaults: in ${2 * most} it is twice as large, and a year allows ${loss(2n)}.`,
@@ -168,7 +168,7 @@ const pilotUseSentences = (record: PolicyRecord, first: PolicyRecord, now: numbe
 
 const sourceSentence = (fingerprint: string, commit: string | undefined): string =>
   commit
-    ? `One allowed program has the fingerprint ${fingerprint}. The masters say that it was built from commit ${commit} of the source code. Anybody with that code can build it again and compare.`
+    ? `One allowed program has the fingerprint ${fingerprint}. The policy says that it was built from commit ${commit} of the source code. Anybody with that code can build it again and compare.`
     : `One allowed program has the fingerprint ${fingerprint}. The policy does not say from which source code it was built.`;
 
 function* programSentences(policy: Policy, genesis: Pick<Genesis, 'enclave'>): Generator<string> {
@@ -182,7 +182,7 @@ function* programSentences(policy: Policy, genesis: Pick<Genesis, 'enclave'>): G
     for (const measurement of measurements)
       yield `A program may run on the operating system with the fingerprint ${measurement}.`;
   }
-  yield "A submitter's own code runs only in a sandbox within such a program, and only where the Vault allows it.";
+  yield 'Code from whoever asks runs only in a sandbox within such a program, and only if the company that holds the data allows it.';
 }
 
 const votersText = (votes: readonly ProposalVote[]): string =>
@@ -195,12 +195,20 @@ const voteSentence = ({ name, reason, votes }: PolicyRecord['proposals'][number]
   return `The proposal ${name} got a yes from ${votersText(yesVotes)}${dissent}. Its reason: "${reason}"`;
 };
 
+/** The person's page opens each section by itself, so each defines the terms that it uses. */
+const MASTERS = 'The three servers that vote on the rules are called masters.';
+const PILOT_TERMS = [
+  MASTERS,
+  "A company's data store is called a Vault, and the program that adds up the Vaults' totals is called the aggregator.",
+  'An enclave is a sealed part of a computer.',
+];
+
 export const explainPolicy = (
   record: PolicyRecord,
   genesis: Pick<Genesis, 'enclave' | 'profile' | 'policy' | 'time'>,
   now?: number,
 ): readonly PolicySection[] => {
-  const { policy, epoch, time, proposals } = record;
+  const { policy, time, proposals } = record;
   return [
     {
       heading: 'What may be done with the data',
@@ -210,12 +218,14 @@ export const explainPolicy = (
     },
     {
       heading: 'By which programs',
-      sentences: isPilot(genesis) ? pilotSentences(genesis) : [...programSentences(policy, genesis)],
+      sentences: isPilot(genesis)
+        ? [...PILOT_TERMS, ...pilotSentences(genesis)]
+        : [...programSentences(policy, genesis)],
     },
     {
       heading: 'Since when',
       sentences: [
-        `Version ${policy.version} of the policy came into force at ${timeText(time)}, with epoch ${epoch}.`,
+        `Version ${policy.version} of the policy came into force at ${timeText(time)}.`,
         'A task stays under the version that was in force when it was admitted.',
       ],
     },
@@ -223,8 +233,8 @@ export const explainPolicy = (
       heading: 'Who voted for it',
       sentences:
         proposals.length > 0
-          ? [...proposals.map(voteSentence), `All else is as in version ${policy.version - 1}.`]
-          : ['Nobody voted: the three masters founded the group with this policy.'],
+          ? [MASTERS, ...proposals.map(voteSentence), `All else is as in version ${policy.version - 1}.`]
+          : ['Nobody voted: the group was founded with this policy.'],
     },
   ];
 };

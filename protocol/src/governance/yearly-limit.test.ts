@@ -119,7 +119,9 @@ describe('B2: under a yearly limit', () => {
     expect(explainLimit(firstPolicy({ policy: YEARLY, time: FEBRUARY }), FEBRUARY + 600 * DAY).slice(1)).toEqual([
       'In a calendar year, all tasks together may cost a person at most epsilon 5 at delta 10^-6.',
       expect.stringContaining('right in at most 64 of 100 cases'),
-      expect.stringMatching(/a diagnosis\. If one Vault .* 78 of 100 cases\. If 3 Vaults record it, .* at most 99\.$/),
+      expect.stringMatching(
+        /a diagnosis\. If one data store .* 78 of 100 cases\. If 3 data stores record it, .* at most 99\.$/,
+      ),
       'Losses add up over the years. Since the group began, the budgets have allowed epsilon 7.43 at delta 10^-6 in all.',
     ]);
   });

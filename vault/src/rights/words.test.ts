@@ -25,6 +25,17 @@ test('C4: the page gets the odds of a guess, and a total that grows with time', 
   expect(limit.join(' ')).toMatch(/In a year, .* epsilon 1\.12 .* have allowed epsilon 2\.68 /);
 });
 
+test('C4: a section that a person opens defines each term of the protocol that it uses', () => {
+  const { limit, policy } = wordsUnder(sharing);
+  expect(limit.join(' ')).not.toMatch(/Vault|master/);
+  for (const { heading, sentences } of policy) {
+    const text = [heading, ...sentences].join(' ');
+    expect(text).not.toMatch(/epoch|submitter/);
+    for (const term of ['Vault', 'master', 'epsilon'].filter((one) => text.includes(one)))
+      expect(text).toMatch(new RegExp(`(called|written as) (a )?${term}`));
+  }
+});
+
 test.each([
   [sharing, { minimumColluding: 1 }, 'adds only a share'],
   [sharing, { minimumColluding: 2 }, 'always adds its whole noise'],

@@ -16,9 +16,9 @@ const GUESS = 'A company could still try to guess whether you are known here.';
 const noiseSections = (manifest: RightsContext['manifest'], policy: Policy): WordsAnswer['policy'] => {
   if (policy.privacy.colludingEnterprises === undefined) return [];
   const sentence = sharesNoise(manifest, policy)
-    ? 'This Vault adds only a share of the noise where enough Vaults answer together.'
-    : 'This Vault always adds its whole noise, so what it holds about you is protected whatever other companies do.';
-  return [{ heading: 'The noise of this Vault', sentences: [sentence] }];
+    ? 'This data store adds only a share of the noise where enough data stores answer together.'
+    : 'This data store always adds its whole noise, so what it holds about you is protected whatever other companies do.';
+  return [{ heading: 'The noise of this data store', sentences: [sentence] }];
 };
 
 /** Labels the attributes that this Vault stores. */

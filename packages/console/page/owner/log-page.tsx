@@ -9,7 +9,7 @@ import { download } from '../download.ts';
 import { capitalizeFirst, shortSym, sym } from '../format.ts';
 import { FactList, Heading, LoadedView } from '../parts.tsx';
 import { callApi, useApi, type ApiOutput } from '../server.ts';
-import { ProblemNotice, titleOf } from '../trouble.tsx';
+import { ProblemNotice } from '../trouble.tsx';
 import { Badge, stateText } from './badge.tsx';
 import { useVaultDraft } from './drafts.ts';
 import { useHasMoney } from '../has-money.ts';
@@ -43,7 +43,8 @@ const factsOf = (use: ShownUse, hasMoney: boolean): (readonly [string, string])[
     ['partners', use.partners.join(', ')],
     ['budget', use.microRho === '0' ? 'None' : spendingText(use)],
     ['earnings', hasMoney ? earnings : ''],
-    ['reason', use.reason ?? titleOf(use.code ?? '')],
+    ['reason', use.reason ?? ''],
+    ['error code', use.reason === null ? (use.code ?? '') : ''],
     ['opened', openingLines(use).join(', ')],
     ['output', use.outputTime === null ? '' : inUtc(use.outputTime, 'second')],
     ['the masters differ', use.differences.join('; ')],

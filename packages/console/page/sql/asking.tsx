@@ -7,7 +7,7 @@ import { purposeText, questionKey } from '../../src/sql-question.ts';
 import { firstComment } from '../../src/titles.ts';
 import { SaveAsHtml } from '../answer/html-file.tsx';
 import { asOfNow, Report, Warnings } from '../answer/report.tsx';
-import { humanize, linkTo, sym } from '../format.ts';
+import { linkTo, stateText, sym } from '../format.ts';
 import { PrintButton, Waiting } from '../parts.tsx';
 import { callApi, defaultNamespace, useApi, type ApiOutput, type Around, type Loaded } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
@@ -171,7 +171,7 @@ interface OutcomeProps {
 const Outcome = ({ asking: { question, progress, outcome }, asker, tiled }: OutcomeProps): ComponentChildren => {
   const { namespace, sql } = question;
   if (!outcome) {
-    const taskLink = progress && <a href={linkTo({ namespace, name: progress.task })}>{humanize(progress.state)}</a>;
+    const taskLink = progress && <a href={linkTo({ namespace, name: progress.task })}>{stateText(progress.state)}</a>;
     return (
       <Waiting>
         <span>Asking… {taskLink}</span>

@@ -159,7 +159,7 @@ test('G1: a policy says in words what it allows, by which programs, since when, 
     'at delta 10^-9 for marketing',
     'comes back every day',
     `commit ${NEXT_IMAGE.source}`,
-    'with epoch 1',
+    'Version 2 of the policy came into force at',
   ])
     expect(text).toContain(words);
   expect(text).toMatch(/a yes from master 0 \(key \w{8}\) and master 1 \(key \w{8}\)\./);
