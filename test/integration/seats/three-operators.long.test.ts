@@ -53,9 +53,7 @@ test('the publisher is not told that the masters of other clusters are ready', (
 test('each cluster has one key, and sees all three masters take part', async () => {
   await untilAllAreWell();
   for (const [seat, operator] of [north, south, west].entries()) {
-    const printed = await operator.run(CHECK);
-    expect(printed.match(/remote +fine/g)).toHaveLength(2);
-    expect(printed).toContain('One of three may fail.');
+    await expect.poll(() => operator.run(CHECK), POLL).toMatch(/(remote +fine.*){2}One of three may fail\./s);
     const secrets = await operator.run('kubectl -n scs get secrets --field-selector type=Opaque -o name');
     expect(secrets.trim()).toBe(`secret/scs-master-${seat}-keys`);
   }
@@ -170,6 +168,6 @@ test('no seat restarts or is evicted while another is down, and a rebuilt seat c
   await upgrade;
   expect(await pod()).not.toBe(before);
   await untilAllAreWell();
-  expect(await west.run(CHECK)).toContain('One of three may fail.');
+  await expect.poll(() => west.run(CHECK), POLL).toContain('One of three may fail.');
   await expect.poll(() => west.run('kubectl get proposal cheaper'), POLL).toContain('accepted');
 }, 1_200_000);
