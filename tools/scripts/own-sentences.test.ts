@@ -32,7 +32,7 @@ const FOREIGN: Readonly<Record<string, readonly string[]>> = {
   'entries.ts': ['to pay'],
   'exec.ts': ['exit code'],
   'guest-diagnosis.ts': ['timed out'],
-  'lake.ts': ['not found', 'not supported'],
+  'lake-errors.ts': ['not found', 'not supported'],
   'link-fault.ts': ['unknown ca'],
   'pdf.ts': ['timed out'],
   'placeholders.ts': ['not set'],
@@ -56,6 +56,7 @@ const FOREIGN: Readonly<Record<string, readonly string[]>> = {
 const FROZEN: Readonly<Record<string, readonly string[]>> = {
   'findings.ts': ['found first'],
   'outside-window.ts': ['none of those days'],
+  'plain-words.ts': ['has no bucket', 'The predicate', 'the quorum is', 'The spec is not valid', 'Vaults refused'],
   'rejection.ts': ['use one predicate'],
   'upload.ts': ['resume at'],
 };

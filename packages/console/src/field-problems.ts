@@ -2,8 +2,8 @@
 import * as z from 'zod';
 import { UsageError } from '@scs/client/core';
 import type { ApiProblem } from './api.ts';
+import { rejectionText } from './plain-words.ts';
 import { request } from './requests.ts';
-import { capitalizeFirst } from './titles.ts';
 
 const NAME =
   'takes small letters, digits and dashes, and begins and ends with a letter or digit. It has up to 63 characters.';
@@ -43,16 +43,13 @@ export const typedInput = <T>(schema: z.ZodType<T>, input: unknown): T => {
 };
 
 const LABELS: readonly (readonly [inManifest: RegExp, inForm: string])[] = [
-  [/^The spec is not valid: /, ''],
   [/(spec\.)?maxFee/g, '"Highest fee"'],
-  [/spec\.coordination\.quorum, or write "all"/, '"Fewest Vaults", or leave it empty'],
+  [/spec\.coordination\.quorum.*"all"/, '"Fewest Vaults", or leave it empty'],
   [/spec\.usage/, '"Purpose"'],
-  [/for usage /, 'for '],
-  [/^The predicate/, 'The condition'],
 ];
 
 /** The masters' refusals name the fields of a manifest, which the form's user has never seen. */
 export const inFormWords = ({ code, message }: ApiProblem): ApiProblem => ({
   code,
-  message: capitalizeFirst(LABELS.reduce((text, [field, label]) => text.replace(field, label), message)),
+  message: rejectionText(LABELS.reduce((text, [field, label]) => text.replace(field, label), message)),
 });
