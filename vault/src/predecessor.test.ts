@@ -127,6 +127,6 @@ test.each([0, 5])("B8: in another group with %i renewals, the budget returns at 
 
 test("B8: no Vault starts without its predecessor's journal, or takes one over later", async () => {
   await expect(start('late', 'unknown')).rejects.toThrow('has no journal');
-  await (await start('late', 'none')).close();
+  await (await start('late')).close();
   await expect(start('late', 'shoppers')).rejects.toThrow('only a new Vault');
 });

@@ -18,7 +18,7 @@ const ALERTS = ['alerts.enabled=true', 'networkPolicy.metricsFrom[0].ipBlock.cid
 test.each([
   ['scs', 'projection', ['simulation=true', 'devnet.enabled=true', 'submitterNamespaces={analysts}']],
   ['scs-enterprise', 'agent', ['simulation=true']],
-  ['scs-signer', 'signer', ['users={ann}']],
+  ['scs-signer', 'signer', ['users={ann}', 'taskNamespace=questions']],
 ] as const)('%s fires after ten minutes, and not for failures that pass', async (chart, queue, set) => {
   const registry = new Registry();
   queueMetrics(registry, queue).failingFor(60_000);

@@ -115,7 +115,8 @@ test('C4, K4: half an emoji in a typed name stops no later receipt, export or re
   const typed = { merchant: 'Café \\ud83c \\\ud83c', date: '2025-12-31', total: 1050, items: [] };
   await vault.receipts.keep('ann', document, typed);
   const exported = await openSubjectExport(vault.store, 'ann', []);
-  const pages = await Array.fromAsync(exported.receipts).finally(() => exported.close());
+  const pages = await Array.fromAsync(exported.receipts);
+  await exported.close();
   expect(pages).toMatchObject([[{ fields: { merchant: { value: typed.merchant.toWellFormed() } } }]]);
   await expect(keep(TIMELESS)).rejects.toThrow('ReceiptKnown');
   expect((await vault.receipts.remove('ann', document)).total).toBe(1);
