@@ -622,7 +622,8 @@ topics:
       PolicyNotAccepted:
         cause: |-
           A vote has raised the privacy limit or allowed other enclaves, and the Vault keeps the terms that its owner has
-          accepted. A Task that it refuses for this costs nothing there.
+          accepted. A Task that it refuses for this costs nothing there. If its nodes already run a Kata that the owner
+          has not accepted, it also refuses reviews, which [costs stake](concepts/challenges.md#what-follows).
         fix: The owner [reads and accepts the change](guides/votes.md) with `vault accept`.
       ColumnNotSupplied:
         cause: Some of the Vault's imports lack a column. It answers all the same, and the answers name it.
