@@ -1,5 +1,8 @@
 # A Vault that gets sales every night, and its consents from Klaviyo.
 # docs/guides/corrections.md and consents.md explain it. Give your own two addresses.
+# It needs a group of your own: the demo lacks these sources, and its Vaults take all three places of retail.purchase.
+# If your namespace has another Vault of that table, add the sources to that one, or see
+# docs/operate/vault-operations.md#renaming-a-vault-and-successors.
 apiVersion: scp.symphony.foundation/v1alpha1
 kind: Vault
 metadata:

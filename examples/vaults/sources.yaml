@@ -1,4 +1,7 @@
 # A Vault that follows a database and two tables. docs/guides/sources.md explains each part.
+# It needs a group of your own: the demo lacks these sources, and its Vaults take all three places of retail.purchase.
+# If your namespace has another Vault of that table, add the sources to that one, or see
+# docs/operate/vault-operations.md#renaming-a-vault-and-successors.
 apiVersion: scp.symphony.foundation/v1alpha1
 kind: Vault
 metadata:

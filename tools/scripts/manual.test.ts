@@ -2,6 +2,7 @@
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { parse } from 'yaml';
 import { anchorOf } from './site/pages.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -53,3 +54,13 @@ test('the design index lists every design page', () => {
   expect(pages).toContain('joins.md');
   expect(pages.filter((page) => !designIndex.includes(`(${page})`))).toEqual([]);
 });
+
+const vaultIn = (file: string) => {
+  const [manifest = ''] = /^apiVersion: .*\nkind: Vault\n[^`]*/m.exec(read(file)) ?? [];
+  const { metadata, spec } = parse(manifest) as { metadata: object; spec: { domains: { name: string }[] } };
+  return { metadata, tables: spec.domains.map(({ name }) => name) };
+};
+
+// The demo's own table has no free place, and a second Vault of a table waits for a decision (rule B8).
+test("the README's Vault is the one that its tutorial opens in the demo", () =>
+  expect(vaultIn('README.md')).toEqual(vaultIn('docs/start/your-own-data.md')));
