@@ -5,7 +5,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { textsOf } from '@scs/protocol/core';
 import { seededNormal, seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
-import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
 import type { BudgetRequest } from '@scs/client/internal/sql/asking/preparation.ts';
 import { answerCsv } from '@scs/client/internal/sql/output/csv.ts';
 import { answerOf } from '@scs/client/internal/sql/output/json.ts';

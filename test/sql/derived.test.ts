@@ -1,7 +1,8 @@
 /** Roll-ups and filters that follow from a stored table, held against the truth. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { textsOf } from '@scs/protocol/core';
-import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
 import type { BudgetRequest } from '@scs/client/internal/sql/asking/preparation.ts';
 import { labelOf, labelsFor } from '@scs/client/internal/sql/asking/stored/row-labels.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';

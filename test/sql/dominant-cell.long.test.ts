@@ -5,7 +5,8 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { textsOf } from '@scs/protocol/core';
 import { seededNormal } from '@scs/statistics/internal/numbers/gaussian.ts';
-import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
 import type { BudgetRequest } from '@scs/client/internal/sql/asking/preparation.ts';
 import { planMismatch } from '@scs/planner/internal/assemble/plan-mismatch.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';

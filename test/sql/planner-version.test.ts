@@ -10,7 +10,7 @@ import { openProof } from '@scs/client/internal/result/open-proof.ts';
 import { readSavedResult } from '@scs/client/internal/result/saved-result.ts';
 import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import { Presentation, presentationJson, PresentedStatement } from '@scs/planner/internal/formats/presentation.ts';
-import { prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
 import { releaseOf } from '@scs/client/internal/sql/asking/cluster-runner.ts';
 import { presentedStatement } from '@scs/client/internal/sql/asking/present.ts';
 import { replanAsRelease4 } from '@scs/client/internal/sql/legacy/release-4.ts';

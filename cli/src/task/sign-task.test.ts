@@ -12,7 +12,7 @@ import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, testKey } from '@scs/protocol/testing/keys.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
-import { signTask, type SigningInput } from '@scs/client/internal/task/sign-task.ts';
+import { signTask } from '@scs/client/internal/task/sign-task.ts';
 import { submitterFolder } from '@scs/client/testing/settled-task.ts';
 import { unknownFields } from '@scs/client/internal/files/unknown-fields.ts';
 import { NOW, symphony } from '../testing/cli.ts';
@@ -31,6 +31,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(folder, { recursive: true }));
 
+type SigningInput = Parameters<typeof signTask>[0];
 const signed = (changes: Partial<SigningInput> = {}): Promise<Task> =>
   signTask({
     yaml: manifest,

@@ -41,10 +41,11 @@ const writeAnswer = async (
   if (warnings.length > 0) events.record(warningsEvent(task, verified.answer));
 };
 
-/** Sends the step that was just signed. */
+/** Sends the step that was just signed. One that only closes the answer of earlier steps has run already. */
 const sendFirst = async ({ masters, records }: SignerContext, record: QuestionRecord): Promise<void> => {
   const step = record.steps.at(-1)!;
-  const firstUid = await masters.send(step, step.unsent!);
+  if (step.unsent === undefined) return;
+  const firstUid = await masters.send(step, step.unsent);
   await records.save(markedSent(withStep(record, { ...step, firstUid })), record);
 };
 

@@ -1,7 +1,7 @@
 /** A join reveals no more of a person than the Vaults that hold them charge (J5). */
 import { afterAll, expect, test } from 'vitest';
 import { planLookalike } from '@scs/client/internal/fit/joined/plan.ts';
-import { prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
 import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { withFinding } from '@scs/client/sql';

@@ -3,7 +3,7 @@
  * leaves the joiner's accesses and messages alone (J3, J5). The records belie the catalogue's claims on purpose.
  */
 import { afterAll, expect, test } from 'vitest';
-import { prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
 import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import { withTableFile } from '@scs/client/tables';
 import { loadPostgres } from '@scs/client/postgres';

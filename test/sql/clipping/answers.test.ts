@@ -6,7 +6,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { once, textsOf } from '@scs/protocol/core';
 import type { Estimate } from '@scs/statistics/estimates';
 import { seededNormal, seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
-import { prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
 import { requestFor } from '@scs/client/internal/sql/asking/tasks.ts';
 import { answerCsv } from '@scs/client/internal/sql/output/csv.ts';
 import { answerOf } from '@scs/client/internal/sql/output/json.ts';

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
 import { answerCsv } from '@scs/client/internal/sql/output/csv.ts';
 import { answerLines } from '@scs/client/internal/sql/output/text.ts';
 import { planReport } from '@scs/planner';

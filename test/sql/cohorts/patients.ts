@@ -2,7 +2,8 @@
 import { expect } from 'vitest';
 import type { CohortAnalysis } from '@scs/client/internal/cohort/analysis.ts';
 import { seededNormal, seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
-import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
 import { planRows } from '@scs/planner/internal/plan-rows.ts';
 import { planReport } from '@scs/planner';
 import { loadPostgres } from '@scs/client/postgres';

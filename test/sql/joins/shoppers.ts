@@ -2,7 +2,8 @@
 import { lookalikeOf } from '@scs/client/internal/fit/joined/answer.ts';
 import { planLookalike } from '@scs/client/internal/fit/joined/plan.ts';
 import { seededNormal, seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
-import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { eigenpairs, inner, times, withEigenvalues } from '@scs/protocol/plan';
 import { joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 import { planLookalike } from '@scs/client/internal/fit/joined/plan.ts';
 import { plannedForApproval, wholePlan } from '@scs/client/internal/permissions/whole-plan.ts';
-import { prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
 import { presentedStatement } from '@scs/client/internal/sql/asking/present.ts';
 import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import { readStudy } from '@scs/client/internal/study/file.ts';

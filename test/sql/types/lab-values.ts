@@ -1,7 +1,8 @@
 /** Generated lab values with a long tail, and how often the intervals of a statement hold. */
 import { withTableFile } from '@scs/client/tables';
 import type { StatementResult } from '@scs/statistics/internal/answer/result.ts';
-import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';

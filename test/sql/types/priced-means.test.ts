@@ -5,7 +5,8 @@
 import { afterAll, expect, test } from 'vitest';
 import { rhoFor } from '@scs/protocol/core';
 import { wholePlan } from '@scs/client/internal/permissions/whole-plan.ts';
-import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { isCovered, partsOf } from '@scs/protocol/rules';

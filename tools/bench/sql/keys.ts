@@ -3,7 +3,8 @@
  * commonest values an answer shows (docs/design/plans.md, "Free text").
  */
 import { searchesKeys } from '@scs/protocol/sql';
-import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
 import { findingsIn } from '@scs/client/internal/sql/asking/keys/search.ts';
 import { OTHER_KEY } from '@scs/planner/internal/formats/found-keys.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { DuckDBInstance } from '@duckdb/node-api';
-import { prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
 import { requestFor } from '@scs/client/internal/sql/asking/tasks.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';

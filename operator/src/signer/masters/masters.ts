@@ -28,7 +28,10 @@ export interface VerifiedAnswer {
 /** Each verb throws ScsError. */
 export interface Masters {
   quote(task: AppliedTask, record: QuestionRecord): Promise<RunQuote>;
-  /** Plans and signs the question's next Task. This costs nothing until the Task is sent. */
+  /**
+   * Plans and signs the question's next Task. This costs nothing until the Task is sent. If the recorded steps hold the
+   * whole answer, it returns one of them as the answering step.
+   */
   sign(task: AppliedTask, record: QuestionRecord): Promise<Step>;
   /** Creates the step's Task from its JSON. It may be repeated. Returns a new object's uid. */
   send(step: Step, json: string): Promise<string | undefined>;

@@ -1,18 +1,19 @@
 /**
- * Plans a question from its beginning, with the results of its recorded steps, up to the first Task
- * that has not run. So a restarted signer takes the same path as one that never stopped.
+ * Signs a question's next step, from the results of its recorded ones. So a restarted signer takes
+ * the same path as one that never stopped.
  *
  * A question is one spec of an unsigned Task. Its steps are signed Tasks: first those that find
  * keys or bounds, if any are needed, and then the one that answers.
  */
+import assert from 'node:assert';
 import { openEpoch, rulesInForce } from '@scs/client/cluster';
 import { ignoring, ScsError } from '@scs/client/core';
-import { plannerOf, signManifest, type EarlierTasks, type PlanOptions } from '@scs/client/submit';
+import { plannerOf, signNextTask, type NextTask, type PlanOptions } from '@scs/client/submit';
 import { checkQuorum, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
 import { asMicroRho, asRho, formatSym, remembered, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
-import { API_VERSION, QUESTION_LABEL, RUN_OF_LABEL, vaultChoiceText, type Task } from '@scs/protocol/resources';
-import { messageIn, notesIn, rethrowIn, type Quote } from '@scs/client/sql';
+import { API_VERSION, QUESTION_LABEL, RUN_OF_LABEL, type Task } from '@scs/protocol/resources';
+import { holdsPart, messageIn, notesIn, PLAN_CHANGED, rethrowIn, type Quote } from '@scs/client/sql';
 import { warningsAmong } from './answer.ts';
 import { outsideWindow } from '../outside-window.ts';
 import { ASK_AGAIN, Delay, type AppliedTask } from '../applied-task.ts';
@@ -45,33 +46,12 @@ const signedName = ({ name, id, attempt }: QuestionRecord): string => {
   return `${shortName}-${id.slice(0, KEPT_ID_LENGTH)}${suffix}`;
 };
 
-/** Ends the planning at a Task that must run first. */
-class MustRunFirst extends Error {
-  readonly task: Task;
-  constructor(task: Task) {
-    super(`task/${task.metadata.name} must run first`);
-    this.task = task;
-  }
-}
-
-const planChanged = (): ScsError =>
-  new ScsError(
-    'PlanChanged',
-    `The Vaults, the rules or the planner have changed since the first Tasks of this question ran. ${ASK_AGAIN}`,
-  );
+const planChanged = (): ScsError => new ScsError('PlanChanged', `${PLAN_CHANGED} ${ASK_AGAIN}`);
 
 const groupUnseen = (what: string): Delay =>
   new Delay('WaitingForGroup', `The masters' cluster does not show ${what}.`);
 
 const chargeOf = ({ bundle }: TaskProof): bigint => tryDecodeTaskRecord(bundle.task)?.charge ?? 0n;
-
-/** Returns an earlier step's recorded result. Throws MustRunFirst if the step has not run. */
-const replay = async (proof: TaskProof | undefined, wanted: Task): Promise<TaskProof> => {
-  if (!proof) throw new MustRunFirst(wanted);
-  const askedBy = ({ spec }: Task): string => `${spec.sqlPlan} ${vaultChoiceText(spec.coordination.vaults)}`;
-  if (askedBy(proof.task) !== askedBy(wanted)) throw planChanged();
-  return proof;
-};
 
 type Vaults = NonNullable<Quote['quoteContext']['availability']>;
 
@@ -81,46 +61,7 @@ interface Charge {
   readonly budget: Budget;
 }
 
-/**
- * Plans and signs the Task that answers the question. Unlike `submit`, it does not guess the
- * catalogue or the Vaults, because it can try again later.
- */
-const signAnswer = async (
-  group: GroupClient,
-  applied: AppliedTask,
-  question: QuestionRecord,
-  options: PlanOptions,
-): Promise<Charge & { readonly task: Task; readonly vaults: Vaults; readonly policy: Policy }> => {
-  const { settings, genesis } = group;
-  const problems: string[] = [];
-  const rules = await rulesInForce({ ...settings, err: (line) => problems.push(line) }, genesis);
-  if (!rules.isCurrent) {
-    const details = problems.map((line) => ` (${line})`).join('');
-    throw groupUnseen(`its catalogue${details}`);
-  }
-  const name = signedName(question);
-  // With a TTL, the masters could delete a result before the signer has read it.
-  const { ttlSecondsAfterFinished: _ttl, schedule: _schedule, timeZone: _zone, ...spec } = applied.spec;
-  const yaml = JSON.stringify({ apiVersion: API_VERSION, kind: 'Task', metadata: { name }, spec });
-  const { task, preview } = await signManifest(
-    settings,
-    { yaml, file: `task/${question.name}`, validSeconds: VALID_SECONDS, missingBounds: 'find' },
-    genesis,
-    { ...options, rules: () => Promise.resolve(rules) },
-  ).catch(rethrowIn('signer'));
-  // A Task that the masters would reject is not sent.
-  const { refusal, resolved, vaults } = await preview();
-  if (refusal) throw refusal;
-  if (!resolved || !vaults) throw groupUnseen('any Vault for this Task');
-  checkQuorum(vaults, task.spec.coordination.quorum, resolved.plan);
-  return {
-    task,
-    vaults,
-    policy: rules.policy,
-    microRho: Number(resolved.plan.microRho),
-    budget: await readBudget(group, task.spec, resolved, vaults.able),
-  };
-};
+type PlanChoice = Pick<PlanOptions, 'planner' | 'keepsPlanner'>;
 
 /** One run of the planner over a question. */
 interface Planning {
@@ -139,27 +80,52 @@ interface Planning {
 const dayOfRun = ({ steps: [first], timeZone }: QuestionRecord, nowMs: number): string =>
   first ? (first.today ?? dayIn(first.signedAtMs, undefined)) : dayIn(nowMs, timeZone);
 
-const planOptionsOf = (planning: Planning): PlanOptions => {
-  const { question, proofs, signedAtMs, notes } = planning;
-  const earlierTasks: EarlierTasks = {
-    isResuming: proofs.length > 0,
-    validSeconds: VALID_SECONDS,
-    nameOf: (index) => `${signedName(question)}-${index + 1}`,
-    lender: planning.lender?.proof,
-    run: (wanted, index) => replay(proofs[index], wanted),
-  };
-  const today = dayOfRun(question, signedAtMs);
-  const onNotes = (more: readonly Note[]): void => void notes.push(...more);
-  const maxDefaultRho = question.maxMicroRho === undefined ? undefined : asRho(question.maxMicroRho);
-  return {
-    today,
-    maxDefaultRho,
-    onNotes,
-    earlierTasks,
+/** Unlike `submit`, this does not guess the catalogue or the Vaults, because it can try again later. */
+const signNext = async (
+  { settings, genesis }: GroupClient,
+  applied: AppliedTask,
+  planning: Planning,
+  choice: PlanChoice = {},
+): Promise<{ readonly next: NextTask; readonly policy: Policy }> => {
+  const { question, proofs, lender, signedAtMs, notes } = planning;
+  const problems: string[] = [];
+  const rules = await rulesInForce({ ...settings, err: (line) => problems.push(line) }, genesis);
+  if (!rules.isCurrent) {
+    const details = problems.map((line) => ` (${line})`).join('');
+    throw groupUnseen(`its catalogue${details}`);
+  }
+  // With a TTL, the masters could delete a result before the signer has read it.
+  const { ttlSecondsAfterFinished: _ttl, schedule: _schedule, timeZone: _zone, ...spec } = applied.spec;
+  const manifest = { apiVersion: API_VERSION, kind: 'Task', metadata: { name: signedName(question) }, spec };
+  const file = `task/${question.name}`;
+  const inProgress = { manifest, file, validSeconds: VALID_SECONDS, proofs, lender: lender?.proof };
+  const next = await signNextTask(settings, inProgress, genesis, {
+    ...choice,
+    today: dayOfRun(question, signedAtMs),
+    maxDefaultRho: question.maxMicroRho === undefined ? undefined : asRho(question.maxMicroRho),
     lost: lostIn(question),
+    rules: () => Promise.resolve(rules),
+    onNotes: (more) => notes.push(...more),
     onQuote: (quote) => (planning.quote = quote),
-  };
+  }).catch(rethrowIn('signer'));
+  return { next, policy: rules.policy };
 };
+
+/** Throws ScsError if the masters would reject the Task, so that it is not sent. */
+const chargeOfLast = async (
+  group: GroupClient,
+  { task, preview }: Extract<NextTask, { kind: 'last' }>,
+): Promise<Charge & { readonly vaults: Vaults }> => {
+  const { refusal, resolved, vaults } = await preview();
+  if (refusal) throw refusal;
+  if (!resolved || !vaults) throw groupUnseen('any Vault for this Task');
+  checkQuorum(vaults, task.spec.coordination.quorum, resolved.plan);
+  const budget = await readBudget(group, task.spec, resolved, vaults.able);
+  return { vaults, microRho: Number(resolved.plan.microRho), budget };
+};
+
+const chargedBy = (proofs: readonly TaskProof[]): string =>
+  formatSym(proofs.reduce((sum, proof) => sum + chargeOf(proof), 0n));
 
 /** Throws ScsError if all steps together would cost more than the question allows. */
 const stepOf = (
@@ -190,7 +156,7 @@ const stepOf = (
     signedAtMs,
     ...(question.timeZone !== undefined && { today: dayOfRun(question, signedAtMs) }),
     ...(lender && { lender: { name: lender.name, signature: lender.signature } }),
-    chargedBefore: formatSym(proofs.reduce((sum, proof) => sum + chargeOf(proof), 0n)),
+    chargedBefore: chargedBy(proofs),
     warnings: warningsAmong(notesIn('signer', notes)).filter(({ code }) => answers || code === 'approval-lacking'),
     unsent: JSON.stringify({ ...task, metadata }),
   };
@@ -202,6 +168,21 @@ const preparingStep = (planning: Planning, task: Task): Step => {
   const microRho = Math.max(budget.leastCharge, microRhoAt(task.spec.privacy.epsilon));
   const quote = { maxFee: formatSym(cost.price), microRho: asMicroRho(cost.rho) };
   return stepOf(planning, task, { answers: false, microRho, budget, quote });
+};
+
+/** Makes the last part that has run the answering step, so that no Vault is paid twice. */
+const closingStep = ({ question, proofs, signedAtMs, notes, quote }: Planning): Step => {
+  const index = proofs.findLastIndex(({ task }) => holdsPart(task));
+  const { quote: _ofRun, ...step } = question.steps[index]!;
+  const others = proofs.toSpliced(index, 1);
+  return {
+    ...step,
+    answers: true,
+    parts: partsBefore(proofs[index]!.task, { ...question, steps: question.steps.toSpliced(index, 1) }, others, quote!),
+    budget: budgetOfQuote(quote!, signedAtMs),
+    chargedBefore: chargedBy(others),
+    warnings: warningsAmong(notesIn('signer', notes)),
+  };
 };
 
 const absence = (vaults: Vaults | undefined, quorum: number): Delay | undefined => {
@@ -217,15 +198,17 @@ export const quoteOf = async (
   question: QuestionRecord,
 ): Promise<RunQuote> => {
   const planning: Planning = { question, proofs: [], signedAtMs: group.clock.now(), notes: [] };
-  const signed = await signAnswer(group, applied, question, planOptionsOf(planning)).catch((error: unknown) => {
+  const signed = await signNext(group, applied, planning).catch((error: unknown) => {
     if (!planning.quote) throw error;
   });
   const { quote, signedAtMs } = planning;
   const current = (budget: Budget, policy: Policy): Promise<Budget> =>
     withAwaited(budget, policy, signedAtMs, () => openEpoch(group.settings));
   if (!quote) {
-    const { microRho, budget, policy, vaults, task } = signed!;
-    const obstacle = absence(vaults, task.spec.coordination.quorum);
+    const { next, policy } = signed!;
+    assert(next.kind === 'last', 'A question without a quote has one step.');
+    const { microRho, budget, vaults } = await chargeOfLast(group, next);
+    const obstacle = absence(vaults, next.task.spec.coordination.quorum);
     return { microRho, budget: await current(budget, policy), obstacle };
   }
   const { availability, quorum, policy } = quote.quoteContext;
@@ -249,23 +232,22 @@ const withWindowNamed = (error: ScsError, { quote }: Planning): ScsError => {
   return error.reword(`${outside.text} ${outside.isWhole ? advice : error.message}`);
 };
 
-type PlanChoice = Pick<PlanOptions, 'planner' | 'keepsPlanner'>;
-
 const plannedStep = async (
   group: GroupClient,
   applied: AppliedTask,
   planning: Planning,
   choice: PlanChoice,
 ): Promise<Step> => {
-  const { question } = planning;
-  const options = { ...planOptionsOf(planning), ...choice };
   try {
-    const { task, microRho, budget } = await signAnswer(group, applied, question, options);
-    return stepOf(planning, task, { answers: true, microRho, budget });
+    const { next } = await signNext(group, applied, planning, choice);
+    if (next.kind === 'earlier') return preparingStep(planning, next.task);
+    if (next.kind === 'answered') return closingStep(planning);
+    const { microRho, budget } = await chargeOfLast(group, next);
+    return stepOf(planning, next.task, { answers: true, microRho, budget });
   } catch (error) {
-    if (error instanceof MustRunFirst) return preparingStep(planning, error.task);
-    if (error instanceof ScsError && error.code === 'BoundsUnknown') throw groupUnseen('any Vault for this Task');
-    throw error instanceof ScsError ? withWindowNamed(error, planning) : error;
+    if (!(error instanceof ScsError)) throw error;
+    if (error.code === 'BoundsUnknown') throw groupUnseen('any Vault for this Task');
+    throw error.code === 'PlanChanged' ? planChanged() : withWindowNamed(error, planning);
   }
 };
 

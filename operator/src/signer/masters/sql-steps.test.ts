@@ -1,8 +1,10 @@
 /** The real port with questions in SQL, which may take several steps. */
 import { expect, test } from 'vitest';
 import { loadPostgres } from '@scs/client/postgres';
+import { holdsPart } from '@scs/client/sql';
 import { failureOf } from '@scs/client/testing/stubs.ts';
 import { DAY_MS } from '@scs/protocol/core';
+import type { Step } from '../records.ts';
 import { NAME, QUERY, setUp, taskOf, TERMS } from '../testing/served-masters.ts';
 import { anAppliedTask, SHORT, SUM } from '../testing/test-signer.ts';
 
@@ -38,6 +40,35 @@ test('planning begins only a question that fits the budget, and does not count i
   served.spent = '3876000';
   expect(await failureOf(sign)).toMatch(/^Budget/);
   expect(await sign({ steps: [first] })).toMatchObject({ answers: true });
+});
+
+const SITE_COUNTS = 'SELECT vault, count(DISTINCT subject) AS n FROM retail.purchase GROUP BY vault';
+const SITE_SUMS = 'SELECT vault, sum(spend) FROM retail.purchase GROUP BY vault';
+
+test.each([
+  [SITE_COUNTS, 0],
+  [SITE_COUNTS, 2],
+  [SITE_SUMS, 1],
+  [SITE_SUMS, 2],
+])('%s pays each other Vault once if Vault %i drops out at its answer', async (sql, position) => {
+  const { served, sign } = await setUp({ sql, maxFee: '200' });
+  const lost = served.vaults[position]!;
+  const retried: Step[] = [];
+  let steps: Step[] = [];
+  const paid: string[] = [];
+  while (!steps.at(-1)?.answers) {
+    const step = await sign({ steps, retried });
+    const isPart = step.unsent !== undefined && holdsPart(taskOf(step));
+    if (isPart && step.only![0] === lost) {
+      retried.push(step);
+      continue;
+    }
+    if (isPart) paid.push(step.only![0]!);
+    if (step.unsent !== undefined) await served.complete(step);
+    steps = [...steps.filter(({ name }) => name !== step.name), { ...step, unsent: undefined }];
+  }
+  expect(paid).toEqual(served.vaults.filter((vault) => vault !== lost));
+  expect(steps.at(-1)!.parts).toMatchObject({ earlier: [{}], answered: 2, missing: [{ vault: lost }] });
 });
 
 test.each([

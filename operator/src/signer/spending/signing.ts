@@ -148,7 +148,7 @@ const signInTurn = async (
   };
   const budget = signed.budget && { ...signed.budget, ...ofPool };
   const step = { ...signed, budget, isScheduled };
-  const next = { ...record, maxMicroRho, steps: [...steps, step] };
+  const next = { ...record, maxMicroRho, steps: [...steps.filter(({ name }) => name !== step.name), step] };
   const run = spendingOfRun(next)!;
   const refusal = dailyRefusal(run);
   if (refusal?.code === 'DailyLimitReached') waiting.set(version, run);

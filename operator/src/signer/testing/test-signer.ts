@@ -29,12 +29,12 @@ export const SHORT = { privacy: undefined, maxFee: undefined };
 /** This spec needs a step that finds bounds. */
 export const SUM = { sql: 'SELECT sum(spend) AS cents FROM retail.purchase' };
 
-export const anAppliedTask = (spec: object = {}, name = 'buyers'): AppliedTask => ({
-  apiVersion: API_VERSION,
-  kind: 'Task',
-  metadata: { name, namespace: 'roastery' },
-  spec: { sql: 'SELECT count(*) FROM retail.purchase', privacy: { epsilon: '0.5' }, maxFee: '10', ...spec },
-});
+/** As in an API server, a field that `given` sets to undefined is absent. */
+export const anAppliedTask = (given: object = {}, name = 'buyers'): AppliedTask => {
+  const spec = { sql: 'SELECT count(*) FROM retail.purchase', privacy: { epsilon: '0.5' }, maxFee: '10', ...given };
+  const task = { apiVersion: API_VERSION, kind: 'Task', metadata: { name, namespace: 'roastery' }, spec };
+  return JSON.parse(JSON.stringify(task)) as AppliedTask;
+};
 
 /** Names a request to the cluster, as in "create record". */
 const nameOf = ({ verb, kind, name = '', options }: ApiRequest): string => {

@@ -15,6 +15,7 @@ export {
 } from '@scs/statistics/answer';
 export { formatNumber, formatRoughly, formatRounded, roundDown, roundUp } from '@scs/statistics/numbers';
 export { ask, findBounds, type PostProcessor } from '../sql/asking/ask.ts';
+export { PLAN_CHANGED } from '../sql/asking/next-step.ts';
 export { needsEarlierTasks } from '../sql/asking/preparation.ts';
 export { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR_PERCENT, termsOf, vaultsOption } from '../sql/asking/budget-request.ts';
 export { takesBound, type Setting } from '../sql/asking/bounds/sum-bound.ts';

@@ -24,7 +24,7 @@ export { signManifest, type ManifestToSign } from '../submit/submit-manifest.ts'
 export { submitOnce } from '../submit/submit-once.ts';
 export { inlineFiles } from '../submit/inline-files.ts';
 export { questionId } from '../submit/question.ts';
-export type { EarlierTasks } from '../submit/earlier-tasks.ts';
+export { signNextTask, type NextTask } from '../submit/next-task.ts';
 export { audienceEpsilon, createAudience, quoteAudience } from '../submit/audience.ts';
 export { readOrAssume, viewOf } from '../offers/group-view.ts';
 export { PLACEHOLDER_SUBMITTER } from '../sql/quote/quote.ts';

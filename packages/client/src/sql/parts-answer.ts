@@ -8,7 +8,7 @@ import type { TaskProof } from '../result/proof.ts';
 import { presentationIn } from '../task/annotation.ts';
 import { releaseOf } from './asking/cluster-runner.ts';
 import { withLasting, type ReportAnswer } from './asking/report-answer.ts';
-import { missingSitesNotes } from './asking/sites/ask.ts';
+import { missingSitesNotes } from './asking/sites/quorum.ts';
 import { findCatalogueOf } from '../verify/bundle.ts';
 import { answerOfReleases } from './task-answer.ts';
 import { openJudged } from './wrong-answers.ts';

@@ -2,13 +2,13 @@ import { expect, test } from 'vitest';
 import { catalogue } from '@scs/planner/internal/testing/few-rows.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
-import { ScsError } from '../errors.ts';
+import { messageOf } from '../errors.ts';
 import { replan } from '../sql/replanning.ts';
 import { recordedFile } from '../testing/recorded.ts';
 import { anOffer } from '../testing/small-reports.ts';
 import { containing, failureOf } from '../testing/stubs.ts';
 import { aCluster, settingsWith } from '../testing/surroundings.ts';
-import { planManifest, type MissingBounds } from './plan-manifest.ts';
+import { planManifest, planOrOpen, type MissingBounds } from './plan-manifest.ts';
 import type { PlanOptions } from './plan-options.ts';
 import { rethrowIn } from '../sql/output/tools.ts';
 
@@ -18,25 +18,25 @@ const SUM = 'SELECT sum(n) FROM sale';
 const JOIN =
   "SELECT count(DISTINCT email) FROM sale(vaults => 'a/a, b/b') WHERE email IN (SELECT email FROM contact(vaults => 'c/c'))";
 const keys = recordedFile(7, 'keys');
-const plan = (
+const inputsOf = (
   spec: object,
   options: PlanOptions = {},
   missing: MissingBounds = 'refuse',
   settings = settingsWith({ genesis: 'offline', keys }),
-) =>
-  planManifest(
-    settings,
-    {
-      spec: { ...aTask().usage('analytics').epsilon('0.1').spec(), query: undefined, ...spec },
-      file: 'f',
-      name: 'n',
-      namespace: 'own',
-      asksAll: false,
-    },
-    genesis,
-    missing,
-    { rules: async () => ({ ...genesis, isCurrent: true }), ...options },
-  );
+): Parameters<typeof planManifest> => [
+  settings,
+  {
+    spec: { ...aTask().usage('analytics').epsilon('0.1').spec(), query: undefined, ...spec },
+    file: 'f',
+    name: 'n',
+    namespace: 'own',
+    asksAll: false,
+  },
+  genesis,
+  missing,
+  { rules: async () => ({ ...genesis, isCurrent: true }), ...options },
+];
+const plan = (spec: object, options?: PlanOptions) => planManifest(...inputsOf(spec, options));
 
 test.each<[object, PlanOptions, RegExp]>([
   [{ sql: SUM }, {}, /^BoundsUnknown: The bounds of sum\(n\) are.* --context and add --find-bounds.*"sum\(n\)=LIMIT"/],
@@ -94,30 +94,21 @@ test.each([
 
 test.each([
   ['refuse', '99', false, 'up to a fifth'],
-  ['stand-in', '99', false, 'none'],
+  ['stand-in', '99', false, 'planned'],
   ['find', '1', false, 'spec.maxFee'],
-  ['find', '1', true, 'own/first-0'],
-  ['find', '99', false, 'own/first-0'],
+  ['find', '1', true, 'open'],
+  ['find', '99', false, 'open'],
 ] as const)(
-  'in a cluster, %s with a fee of %s (resuming: %s) leads to: %s',
-  async (missing, maxFee, isResuming, outcome) => {
+  'in a cluster, %s with a fee of %s (begun: %s) leads to: %s',
+  async (missing, maxFee, hasBegun, outcome) => {
     const { settings } = await aCluster(
       { sale: { body: { status: { places: [anOffer('a/a'), anOffer('b/b')] } } } },
       { keys },
     );
-    const options: PlanOptions = {
-      earlierTasks: {
-        isResuming,
-        validSeconds: 60,
-        nameOf: (index) => `first-${index}`,
-        run: ({ metadata }) => Promise.reject(new ScsError('Interrupted', `${metadata.namespace}/${metadata.name}`)),
-      },
-    };
-    expect(
-      await failureOf(() => plan({ sql: SUM, maxFee }, options, missing, settings).catch(rethrowIn('submit'))),
-    ).toContain(outcome);
-    expect(settings.said).toEqual(
-      outcome.startsWith('own') ? [expect.stringMatching(/^A Task finds.* SYM of its maxFee/)] : [],
-    );
+    const options: PlanOptions = { stepwise: { hasBegun, stored: async () => [] } };
+    const got = await planOrOpen(...inputsOf({ sql: SUM, maxFee }, options, missing, settings))
+      .catch(rethrowIn('submit'))
+      .then((planned) => ('planLast' in planned ? 'open' : 'planned'), messageOf);
+    expect(got).toContain(outcome);
   },
 );

@@ -44,21 +44,19 @@ import { isOffline } from '../genesis/optional-cluster.ts';
 import { ScsError, UsageError } from '../errors.ts';
 import { withTexts, keysIfGiven, type Settings } from '../settings.ts';
 import { agreedChoice, budgetRequestOf, type QuoteRequest } from '../sql/asking/budget-request.ts';
-import { clusterRunner } from '../sql/asking/cluster-runner.ts';
+import { clusterRunner, type Connection } from '../sql/asking/cluster-runner.ts';
 import { costOf, specOf, specTermsOf, type QuoteContext } from '../sql/asking/quote-context.ts';
-import { askPart, findBounds } from '../sql/asking/ask.ts';
+import { findBounds } from '../sql/asking/ask.ts';
 import { faintSums, plannedRequests, requestFor } from '../sql/asking/tasks.ts';
 import { guessedWarning } from '../sql/output/notes.ts';
 import { mayBeJoin, placedReport, placementOf } from '../sql/asking/placed-report.ts';
 import { needsEarlierTasks, type Preparation } from '../sql/asking/preparation.ts';
 import { accuracyRefusal } from '../sql/asking/budget/accuracy-refusal.ts';
 import { presentationOf } from '../sql/asking/present.ts';
-import type { TaskRunner } from '../sql/asking/runner.ts';
 import { planLookalike } from '../fit/joined/plan.ts';
 import type { ShortForm, Term } from '../task/short-form.ts';
 import type { CompletedSpec } from '../task/sign-task.ts';
 import { submitterOf } from './cluster-state.ts';
-import { delegatingRunner } from './earlier-tasks.ts';
 import { refuse } from './resolve-task.ts';
 import { rulesFor, type PlanOptions } from './plan-options.ts';
 import { quotePlannedFit } from '../fit/in-group.ts';
@@ -90,6 +88,16 @@ export interface PlannedManifest extends CompletedSpec {
   readonly quote?: Quote | undefined;
   /** The same for a report that was planned here. */
   readonly sql?: ReportQuote;
+}
+
+/** A report whose last Task can be planned only after others have run. */
+export interface OpenReport {
+  readonly quote: ReportQuote;
+  readonly connection: Connection;
+  /** The price of the Tasks that find keys and bounds, in base units of SYM. */
+  readonly earlierPrice: bigint;
+  /** Takes the report, or its last part, with all that those Tasks have found. Throws ScsError. */
+  readonly planLast: (bounded: Preparation) => PlannedManifest;
 }
 
 /** Where bounds are missing: pay a Task to find them, refuse, or plan with stand-ins for them. */
@@ -138,11 +146,11 @@ const withOmittedTerms = (manifest: SqlManifest, spec: TaskSpec, quoted: PricedT
 };
 
 /**
- * With `earlierTasks`, planning again must give the same plan. So a slow cluster is waited for, and
+ * For a stepwise caller, planning again must give the same plan. So a slow cluster is waited for, and
  * is not replaced by assumed Vaults.
  */
 const inGroup = <T>({ settings, rules, options }: Planning, read: (view: GroupView) => Promise<T>): Promise<T> =>
-  options.earlierTasks ? read(viewOf(settings, rules, connect(settings))) : readOrAssume(settings, rules, read);
+  options.stepwise ? read(viewOf(settings, rules, connect(settings))) : readOrAssume(settings, rules, read);
 
 /** Hands the quote's notes to the caller, and returns what the Task keeps of them. */
 const announce = ({ options }: Planning, quote: Quote): Omit<PlannedManifest, 'spec'> => {
@@ -166,7 +174,7 @@ const withQuote = async (
     if (quote.obstacle?.code === 'TooFewPeople') throw quote.obstacle;
     return { spec: withOmittedTerms(manifest, spec, quote.spec), ...announce(planning, quote) };
   } catch (error) {
-    const needsQuote = options.earlierTasks ?? manifest.shortForm;
+    const needsQuote = options.stepwise ?? manifest.shortForm;
     if (!(error instanceof ScsError) || needsQuote || settings.signal.aborted) throw error;
     options.onNotes?.(warnings);
     return { spec, notes: warnings.filter(({ code }) => isStatementNote(code)) };
@@ -206,19 +214,10 @@ const earlierTasksNotice = ({ search, preliminary }: Preparation, price: bigint)
   return `A Task finds the bounds first, ${payment}.`;
 };
 
-/** Returns the price of the Tasks that must come first. Throws ScsError if they can't run. */
-const priceOfEarlierTasks = (
-  { missingBounds }: Planning,
-  quote: ReportQuote,
-  runner: TaskRunner | undefined,
-): bigint => {
-  const { preparation, quoteContext, obstacle } = quote;
-  const earlierRequests = plannedRequests(preparation).filter(({ purpose }) => purpose !== 'answer');
-  const { price } = costOf(earlierRequests, quoteContext);
-  if (!runner || missingBounds === 'refuse')
-    throw new ScsError('BoundsUnknown', missingBoundsText(preparation, price, runner !== undefined, missingBounds));
-  if (obstacle) throw obstacle;
-  return price;
+/** The price of the Tasks that come before the answering ones. */
+const priceOfEarlierTasks = ({ preparation, quoteContext }: ReportQuote): bigint => {
+  const requests = plannedRequests(preparation).filter(({ purpose }) => purpose !== 'answer');
+  return costOf(requests, quoteContext).price;
 };
 
 /** The answering Task gets the epsilon that earlier Tasks leave, or that a target error takes. */
@@ -296,14 +295,9 @@ const withOwnPlan = async (
   return { ...quoted, presentation, planner: report.planner };
 };
 
-const runnerFor = (planning: Planning, quoteContext: QuoteContext, keys: string): TaskRunner => {
-  const { settings, rules, manifest } = planning;
+const connectionOf = ({ settings, rules, options }: Planning, keys: string): Connection => {
   const { signal, now } = settings;
-  const { onProgress, earlierTasks } = planning.options;
-  const connection = { ...rules, kube: connect(settings), keys, signal, now, onProgress };
-  return earlierTasks
-    ? delegatingRunner(connection, quoteContext, earlierTasks)
-    : clusterRunner(connection, quoteContext, manifest.name);
+  return { ...rules, kube: connect(settings), keys, signal, now, onProgress: options.onProgress };
 };
 
 /** Throws ScsError. */
@@ -325,19 +319,19 @@ const withWholeBudget = (request: QuoteRequest, context: QuoteContext): QuoteReq
   return { ...request, epsilon: formatEpsilon(epsilonFor(budgetRequestOf(request, context).maxRho)) };
 };
 
-/** There is no runner without keys, or if no cluster shows the Vaults. */
+/** There is no connection without keys, or if no cluster shows the Vaults. */
 const quoteReport = async (
   planning: Planning,
   request: QuoteRequest,
   report: Report,
-): Promise<{ quote: ReportQuote; runner: TaskRunner | undefined }> => {
+): Promise<{ quote: ReportQuote; connection: Connection | undefined }> => {
   const { settings, missingBounds, options } = planning;
   const context = await inGroup(planning, (view) => readReportContext(report, request, view));
   const keys = keysIfGiven(settings);
-  const runner = context.availability && keys ? runnerFor(planning, context, keys) : undefined;
-  // Without a runner, nothing shows whether a Vault takes only approved statements, which may lack the losses.
-  const hasCellLosses = runner !== undefined;
-  const setting = { ...context.setting, keepsRanges: !runner || missingBounds !== 'find', hasCellLosses };
+  const connection = context.availability && keys ? connectionOf(planning, keys) : undefined;
+  // Without a connection, nothing shows whether a Vault takes only approved statements, which may lack the losses.
+  const hasCellLosses = connection !== undefined;
+  const setting = { ...context.setting, keepsRanges: !connection || missingBounds !== 'find', hasCellLosses };
   const asked = planning.manifest.lookalike ? withWholeBudget(request, context) : request;
   const planner = options.keepsPlanner ? options.planner : context.planner;
   const quote = await quoteOf(
@@ -345,61 +339,58 @@ const quoteReport = async (
     asked,
     { ...context, setting, ...(planner !== undefined && { planner }), lost: options.lost },
     settings.now(),
-    runner,
+    connection && (options.stepwise ?? clusterRunner(connection, context)),
   );
-  // A resumed report has paid a part already, which the quote counts a second time.
-  return { quote: runner?.isResuming ? { ...quote, obstacle: undefined } : quote, runner };
-};
-
-/**
- * GROUP BY vault takes several answering Tasks, and a manifest is one. A caller that runs earlier Tasks gets the others
- * as such. Throws ScsError.
- */
-const withLastPart = async (
-  planning: Planning,
-  spec: TaskSpec,
-  quote: ReportQuote,
-  runner: TaskRunner | undefined,
-): Promise<PlannedManifest> => {
-  const { manifest, options } = planning;
-  const { preparation, quoteContext } = quote;
-  if (!options.earlierTasks)
-    throw invalid(
-      `GROUP BY vault takes a Task for each Vault, and ${manifest.file} is one Task. Ask it with kubectl symphony sql, or apply the manifest where a signer runs. For one Vault, write WHERE vault = 'NAME' instead.`,
-    );
-  priceOfEarlierTasks(planning, quote, runner);
-  const announced = announce(planning, quote);
-  const parts = (await findBounds(preparation, runner!)).bounded.parts!;
-  for (const part of parts.slice(0, -1)) await askPart(part, runner!);
-  const { bounded } = await findBounds(parts.at(-1)!, runner!);
-  const { coordination, maxFee } = specOf(requestFor(bounded)!, quoteContext);
-  const last = { ...spec, coordination, maxFee };
-  return { ...answeringSpec(manifest, last, { preparation: bounded, quoteContext }, true), ...announced, sql: quote };
+  // A report that has begun has paid a part already, which the quote counts a second time.
+  return { quote: connection && options.stepwise?.hasBegun ? { ...quote, obstacle: undefined } : quote, connection };
 };
 
 /** The manifest's epsilon and fee cover the earlier Tasks too. Throws ScsError. */
-const withNewPlan = async (planning: Planning, unplanned: TaskSpec, report: Report): Promise<PlannedManifest> => {
-  const { manifest, settings, missingBounds, options } = planning;
-  const { quote, runner } = await quoteReport(planning, reportRequestOf(planning, unplanned, report), report);
-  const { preparation, quoteContext } = quote;
+const withNewPlan = async (
+  planning: Planning,
+  unplanned: TaskSpec,
+  report: Report,
+): Promise<PlannedManifest | OpenReport> => {
+  const { manifest, missingBounds, options } = planning;
+  const { quote, connection } = await quoteReport(planning, reportRequestOf(planning, unplanned, report), report);
+  const { preparation, quoteContext, obstacle } = quote;
   const spec = report.join ? withJoined(unplanned, quoteContext.terms.joined, manifest.file) : unplanned;
   const shown = manifest.lookalike ? asFitQuote(report, quote) : quote;
   options.onQuote?.(shown);
-  if (preparation.parts) return withLastPart(planning, spec, quote, runner);
-  if (missingBounds === 'stand-in' || !needsEarlierTasks(preparation))
+  if (preparation.parts && !options.stepwise)
+    throw invalid(
+      `GROUP BY vault takes a Task for each Vault, and ${manifest.file} is one Task. Ask it with kubectl symphony sql, or apply the manifest where a signer runs. For one Vault, write WHERE vault = 'NAME' instead.`,
+    );
+  if (!preparation.parts && (missingBounds === 'stand-in' || !needsEarlierTasks(preparation)))
     return { ...answeringSpec(manifest, spec, quote, false), ...announce(planning, shown), sql: quote };
 
-  const price = priceOfEarlierTasks(planning, quote, runner);
+  const earlierPrice = priceOfEarlierTasks(quote);
+  if (!connection || missingBounds === 'refuse')
+    throw new ScsError(
+      'BoundsUnknown',
+      missingBoundsText(preparation, earlierPrice, Boolean(connection), missingBounds),
+    );
+  if (obstacle) throw obstacle;
   const announced = announce(planning, shown);
-  settings.err(earlierTasksNotice(preparation, price));
-  const { bounded } = await findBounds(preparation, runner!);
-  options.onNotes?.(guessedWarning(faintSums(bounded)));
-  const maxFee = formatSym((quoteContext.terms.maxFee ?? quote.cost.price) - price);
-  const answering = answeringSpec(manifest, { ...spec, maxFee }, { preparation: bounded, quoteContext }, true);
-  return { ...answering, ...announced, sql: quote };
+  const termsOfLast = (bounded: Preparation): Pick<TaskSpec, 'coordination' | 'maxFee'> => {
+    const maxFee = formatSym((quoteContext.terms.maxFee ?? quote.cost.price) - earlierPrice);
+    return preparation.parts ? specOf(requestFor(bounded)!, quoteContext) : { ...spec, maxFee };
+  };
+  const planLast = (bounded: Preparation): PlannedManifest => {
+    if (!preparation.parts) options.onNotes?.(guessedWarning(faintSums(bounded)));
+    const { coordination, maxFee } = termsOfLast(bounded);
+    const last = answeringSpec(
+      manifest,
+      { ...spec, coordination, maxFee },
+      { preparation: bounded, quoteContext },
+      true,
+    );
+    return { ...last, ...announced, sql: quote };
+  };
+  return { quote, connection, earlierPrice, planLast };
 };
 
-const planManifestReport = async (planning: Planning, source: SqlSource): Promise<PlannedManifest> => {
+const planManifestReport = async (planning: Planning, source: SqlSource): Promise<PlannedManifest | OpenReport> => {
   const { manifest, rules, postgres, today } = planning;
   const { file } = manifest;
   if (manifest.spec.class === 'train')
@@ -416,14 +407,14 @@ const planManifestReport = async (planning: Planning, source: SqlSource): Promis
   return (await withOwnPlan(planning, spec, ofOwnPlan)) ?? withNewPlan(planning, spec, report);
 };
 
-/** Plans an audience, a fit or a report. Returns a spec without SQL unchanged. Throws ScsError. */
-export const planManifest = async (
+/** Plans an audience, a fit or a report, and pays nothing. Returns a spec without SQL unchanged. Throws ScsError. */
+export const planOrOpen = async (
   userSettings: Settings,
   manifest: SqlManifest,
   genesis: Genesis,
   missingBounds: MissingBounds,
   options: PlanOptions,
-): Promise<PlannedManifest> => {
+): Promise<PlannedManifest | OpenReport> => {
   const { spec, file } = manifest;
   // A manifest with columns was planned before, and keeps its method.
   const fit = spec.fit && (spec.fit.columns ? spec.fit : withNewestMethod(spec.fit));
@@ -448,11 +439,22 @@ export const planManifest = async (
   }
   if (!written || !fit) return planManifestReport(planning, source);
   const lookalike = planLookalike(source, written, inForce.catalogue, postgres, today);
-  if (lookalike) return planManifest(userSettings, asJoin(manifest, lookalike), genesis, missingBounds, options);
+  if (lookalike) return planOrOpen(userSettings, asJoin(manifest, lookalike), genesis, missingBounds, options);
   const planned = planFit(source, fit, inForce.catalogue, postgres, today);
   const complete = { ...withSignedText(manifest, planned), fit: planned.fit, sqlPlan: encodeSqlPlan(planned.plan) };
   return withQuote(planning, complete, planned.warnings, async (request, view) => {
     const asked = { ...written, ...request };
     return quotePlannedFit(planned, asked, await readOffers(planned, fitTerms(planned, asked), view), view);
   });
+};
+
+/** Like `planOrOpen`, but with `missingBounds: 'find'` it runs and pays for the Tasks that must come first. */
+export const planManifest = async (...given: Parameters<typeof planOrOpen>): Promise<PlannedManifest> => {
+  const [settings, { name }] = given;
+  const planned = await planOrOpen(...given);
+  if (!('planLast' in planned)) return planned;
+  const { quote, connection, earlierPrice } = planned;
+  settings.err(earlierTasksNotice(quote.preparation, earlierPrice));
+  const { bounded } = await findBounds(quote.preparation, clusterRunner(connection, quote.quoteContext, name));
+  return planned.planLast(bounded);
 };

@@ -6,8 +6,8 @@ import type { AskOptions } from '../api/options.ts';
 import { rulesInForce, withCatalogueHint, type RulesInForce } from '../governance/in-force.ts';
 import type { Settings } from '../settings.ts';
 import type { QuoteContext } from '../sql/asking/quote-context.ts';
+import type { TaskRunner } from '../sql/asking/runner.ts';
 import type { Quote } from '../sql/quote/quote.ts';
-import type { EarlierTasks } from './earlier-tasks.ts';
 import { resolveTask, type ResolvedTask } from './resolve-task.ts';
 
 export interface PlanOptions extends Pick<AskOptions, 'today' | 'within' | 'questions' | 'onProgress'> {
@@ -19,7 +19,8 @@ export interface PlanOptions extends Pick<AskOptions, 'today' | 'within' | 'ques
   readonly onQuote?: ((quote: Quote) => void) | undefined;
   /** The most that a manifest takes if it names no budget. */
   readonly maxDefaultRho?: Rho | undefined;
-  readonly earlierTasks?: EarlierTasks;
+  /** Set by a caller that runs each Task itself, and plans again after it. */
+  readonly stepwise?: Pick<TaskRunner, 'stored'> & { readonly hasBegun: boolean };
   /** These Vaults have failed an earlier try. */
   readonly lost?: QuoteContext['lost'];
   /** Set to leave out the planners after this one for a report. */

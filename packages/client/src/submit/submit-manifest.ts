@@ -8,13 +8,20 @@ import { ScsError } from '../errors.ts';
 import { keysOf, type Settings } from '../settings.ts';
 import { connect, type KubeAccess } from '../kube/client.ts';
 import { asksAllVaults, shortFormOf } from '../task/short-form.ts';
-import { readManifest, signTask, vaultsByGenesis } from '../task/sign-task.ts';
+import {
+  draftTask,
+  readManifest,
+  vaultsByGenesis,
+  type CompletedSpec,
+  type Manifest,
+  type SigningInput,
+} from '../task/sign-task.ts';
 import { checkQuorum, quorumOfAll, type VaultAvailability } from '../task/vault-availability.ts';
 import { modelsOfManifest, filesNamedBy } from '../task/task-files.ts';
 import { fetchAvailability, fetchLongestDeadline } from './cluster-state.ts';
 import { withAvailability, type ResolvedTask } from './resolve-task.ts';
 import { createOrReplace } from './reuse-name.ts';
-import { planManifest, type MissingBounds } from './plan-manifest.ts';
+import { planManifest, type MissingBounds, type SqlManifest } from './plan-manifest.ts';
 import { resolveSpec, rulesFor, type PlanOptions } from './plan-options.ts';
 
 export interface ManifestToSign {
@@ -83,17 +90,23 @@ const countQuorumVaults = (
   return guess;
 };
 
-/** With `missingBounds: 'find'`, this may run and pay for earlier Tasks. Throws ScsError. */
-export const signManifest = async (
+interface ManifestDraft {
+  readonly toPlan: SqlManifest;
+  readonly sign: (planned: CompletedSpec) => Promise<SignedManifest>;
+}
+
+/** Checks a manifest and fills in its defaults, so that it can be planned and then signed. Throws ScsError. */
+export const draftManifest = async (
   settings: Settings,
-  manifest: ManifestToSign,
+  manifest: Manifest,
+  source: Omit<ManifestToSign, 'yaml' | 'missingBounds'> & Pick<SigningInput, 'isSingleTry'>,
   genesis: Genesis,
-  options: PlanOptions = {},
-): Promise<SignedManifest> => {
-  const { yaml, file, name, validSeconds, missingBounds } = manifest;
-  const { spec: written, metadata: named } = readManifest(yaml, file);
+  options: PlanOptions,
+): Promise<ManifestDraft> => {
+  const { file, mayNameFiles, ...signing } = source;
+  const { spec: written, metadata: named } = manifest;
   const [path] = filesNamedBy(written);
-  if (path !== undefined && !manifest.mayNameFiles)
+  if (path !== undefined && !mayNameFiles)
     throw new ScsError(
       'ManifestInvalid',
       `${file} names the file ${path}, which can't be read here. Put the file into its manifest: kubectl symphony inline -f MANIFEST | kubectl apply --server-side -f -`,
@@ -104,12 +117,9 @@ export const signManifest = async (
   let cachedPreview: Promise<SubmitPreview> | undefined;
   const preview = (spec: TaskSpec): Promise<SubmitPreview> =>
     (cachedPreview ??= previewSubmission(settings, spec, genesis, options));
-  const task = await signTask({
-    yaml,
+  const { sign, ...draft } = await draftTask(manifest, {
+    ...signing,
     file,
-    name,
-    validSeconds,
-    isSingleTry: options.earlierTasks !== undefined,
     genesis,
     keys: keysOf(settings),
     // The kubeconfig is needed only if nothing else names the namespace.
@@ -117,11 +127,26 @@ export const signManifest = async (
     explicitNamespace: settings.text('namespace'),
     now: settings.now(),
     deadlineSeconds: await fetchLongestDeadline(settings, genesis),
-    complete: (spec, metadata) =>
-      planManifest(settings, { ...metadata, spec, file, asksAll, shortForm, models }, genesis, missingBounds, options),
     countVaults: async (spec) => countQuorumVaults(settings, await preview(spec), spec, genesis),
   });
-  return { task, statesMinimum: !shortForm?.omitted.has('minimum'), preview: () => preview(task.spec) };
+  return {
+    toPlan: { ...draft, file, asksAll, shortForm, models },
+    sign: async (planned) => {
+      const task = await sign(planned);
+      return { task, statesMinimum: !shortForm?.omitted.has('minimum'), preview: () => preview(task.spec) };
+    },
+  };
+};
+
+/** With `missingBounds: 'find'`, this may run and pay for earlier Tasks. Throws ScsError. */
+export const signManifest = async (
+  settings: Settings,
+  { yaml, missingBounds, ...source }: ManifestToSign,
+  genesis: Genesis,
+  options: PlanOptions = {},
+): Promise<SignedManifest> => {
+  const { toPlan, sign } = await draftManifest(settings, readManifest(yaml, source.file), source, genesis, options);
+  return sign(await planManifest(settings, toPlan, genesis, missingBounds, options));
 };
 
 /** Creates the Task. One without SQL has no quote, and gets its warnings here. Throws ScsError. */

@@ -23,7 +23,7 @@ import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
 import { submitterFolder } from '../testing/settled-task.ts';
 import { sqlCheck } from '../sql/text-check.ts';
-import { prepare } from '../sql/asking/ask.ts';
+import { prepare } from '../sql/asking/prepare.ts';
 import { requestFor } from '../sql/asking/tasks.ts';
 import type { ReleasedTask, TaskRequest } from '../sql/asking/runner.ts';
 import { uncheckedWarning, withPlanForText } from '../sql/foreign-answer.ts';

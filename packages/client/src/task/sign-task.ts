@@ -45,7 +45,7 @@ const Manifest = z.strictObject({
   spec: z.record(z.string(), z.unknown()),
 });
 
-type Manifest = z.infer<typeof Manifest> & { readonly places: YamlPositions };
+export type Manifest = z.infer<typeof Manifest> & { readonly places?: YamlPositions };
 
 export interface CompletedSpec {
   readonly spec: TaskSpec;
@@ -61,9 +61,6 @@ export interface CompletedSpec {
 }
 
 export interface SigningInput {
-  /** Adds what only the plugin can fill in, such as the plan of `spec.sql`. */
-  readonly complete?: (spec: TaskSpec, metadata: { name: string; namespace: string }) => Promise<CompletedSpec>;
-  readonly yaml: string;
   /** The manifest's file name, for messages. */
   readonly file: string;
   /** The submitter's key folder. */
@@ -214,19 +211,44 @@ const authorize = async (
   return { signed: { ...spec, authorization }, seed };
 };
 
-/** Fills in submitter, resultKey and authorization. Throws ScsError if the manifest is invalid. */
-export const signTask = async (input: SigningInput): Promise<Task> => {
-  const { keys, file } = input;
-  const manifest = readManifest(input.yaml, file);
-  const actor = await readPublicFile(keys);
-  const written = specForActor(manifest, actor, input);
+/** A manifest with its defaults, which still lacks the plan of its SQL and its authorization. */
+export interface Draft {
+  readonly spec: TaskSpec;
+  readonly name: string;
+  readonly namespace: string;
+  readonly sign: (completed: CompletedSpec) => Promise<Task>;
+}
+
+/** Fills in submitter and resultKey. Throws ScsError if the manifest is invalid. */
+export const draftTask = async (manifest: Manifest, input: SigningInput): Promise<Draft> => {
+  const actor = await readPublicFile(input.keys);
+  const spec = specForActor(manifest, actor, input);
   const namespace = namespaceOf(input, manifest.metadata.namespace);
   const name =
     input.name === undefined ? manifest.metadata.name : parseWithSchema(kubeName, input.name, '--name', CODE);
-  const labels = ownLabelsOf(manifest);
-  let annotations = ownAnnotationsOf(manifest, written, file);
+  const annotations = ownAnnotationsOf(manifest, spec, input.file);
+  const unsigned = { manifest, actor, written: spec, name, namespace, annotations };
+  return { spec, name, namespace, sign: (completed) => signCompleted(unsigned, completed, input) };
+};
 
-  const completed: CompletedSpec = (await input.complete?.(written, { name, namespace })) ?? { spec: written };
+/** Signs a manifest that needs no planning. Throws ScsError if it is invalid. */
+export const signTask = async ({ yaml, ...input }: SigningInput & { readonly yaml: string }): Promise<Task> => {
+  const { spec, sign: signDraft } = await draftTask(readManifest(yaml, input.file), input);
+  return signDraft({ spec });
+};
+
+interface Unsigned extends Pick<Draft, 'name' | 'namespace'> {
+  readonly manifest: Manifest;
+  readonly actor: PublicFile;
+  readonly written: TaskSpec;
+  readonly annotations: Record<string, string> | undefined;
+}
+
+const signCompleted = async (unsigned: Unsigned, completed: CompletedSpec, input: SigningInput): Promise<Task> => {
+  const { manifest, actor, written, name, namespace } = unsigned;
+  const { keys } = input;
+  const labels = ownLabelsOf(manifest);
+  let { annotations } = unsigned;
   const presentation = presentationToSign(completed, manifest);
   const spec = asksAllVaults(manifest.spec) ? await withAllVaults(completed.spec, input) : completed.spec;
   const { signed, seed } = await authorize(spec, { name, namespace }, actor, input);
@@ -251,6 +273,9 @@ export const signTask = async (input: SigningInput): Promise<Task> => {
     spec: signed,
   };
 };
+
+/** Throws ScsError if the object is not a Task manifest. */
+export const checkManifest = (value: object, file: string): Manifest => parseWithSchema(Manifest, value, file, CODE);
 
 /** Throws ScsError if `yaml` is not a Task manifest. */
 export const readManifest = (yaml: string, file: string): Manifest => {

@@ -2,7 +2,8 @@
  * One dominant cell sets a table's contribution bound, and so the noise of its small cells. This measures how much it
  * helps to weight the cells by an earlier answer (docs/design/intervals.md, "Weighting cells").
  */
-import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { ask } from '@scs/client/internal/sql/asking/ask.ts';
+import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { compared, coverageOf, type Compared } from '../../../../test/sql/coverage.ts';

@@ -25,7 +25,13 @@ import { taskFactsOf } from '../../result/facts.ts';
 import { openProof, type OpenedProof } from '../../result/open-proof.ts';
 import { checkResultKey } from '../../result/open-result.ts';
 import { readProof } from '../../result/proof.ts';
-import { longestDeadline, signTask, type CompletedSpec, type SigningInput } from '../../task/sign-task.ts';
+import {
+  checkManifest,
+  draftTask,
+  longestDeadline,
+  type CompletedSpec,
+  type SigningInput,
+} from '../../task/sign-task.ts';
 import { isWrong } from '../wrong-answers.ts';
 import { specOf, withOnly, type QuoteContext } from './quote-context.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
@@ -200,23 +206,18 @@ interface Submission extends Omit<CompletedSpec, 'spec'> {
 }
 
 /** Signs a manifest that has its plan already. Throws ScsError. */
-export const signPlanned = (
+export const signPlanned = async (
   { manifest, presentation, planner, histograms, notes }: Omit<Submission, 'onCreate'>,
   { kube, genesis, keys, now }: Pick<Connection, 'kube' | 'genesis' | 'keys' | 'now'>,
   policy: Policy,
   validity: Pick<SigningInput, 'validSeconds' | 'isSingleTry'> = { validSeconds: SIGNATURE_SECONDS },
-): Promise<Task> =>
-  signTask({
-    keys,
-    genesis,
-    namespace: kube.namespace,
-    now: now(),
-    ...validity,
-    yaml: JSON.stringify(manifest),
-    file: 'the Task',
-    complete: (spec) => Promise.resolve({ spec, presentation, planner, histograms, notes }),
-    deadlineSeconds: longestDeadline(policy),
-  });
+): Promise<Task> => {
+  const file = 'the Task';
+  const deadlineSeconds = longestDeadline(policy);
+  const input = { keys, genesis, namespace: kube.namespace, now: now(), ...validity, file, deadlineSeconds };
+  const { spec, sign } = await draftTask(checkManifest(manifest, file), input);
+  return sign({ spec, presentation, planner, histograms, notes });
+};
 
 /** Signs and creates a Task, and returns it once it has a result. Throws ScsError. */
 export const runTask = async (submission: Submission, connection: Connection, policy: Policy): Promise<Task> => {

@@ -16,7 +16,7 @@ import {
 } from '@scs/planner';
 import { ScsError } from '../../errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
-import { prepare } from './ask.ts';
+import { prepare } from './prepare.ts';
 import { budgetRequestOf, type QuoteRequest } from './budget-request.ts';
 import { accuracyRefusal } from './budget/accuracy-refusal.ts';
 import { paceWarning } from './budget/pace-warning.ts';

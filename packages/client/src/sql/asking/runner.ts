@@ -61,8 +61,6 @@ export interface StoredTask extends Pick<TaskRequest, 'plan' | 'epsilon'> {
 }
 
 export interface TaskRunner {
-  /** True if the report's first Tasks have run before, and `run` only fetches their results. */
-  readonly isResuming?: boolean;
   /** True if `run` may be called again before it has returned. */
   readonly isConcurrent?: boolean | undefined;
   /**

@@ -1,10 +1,10 @@
-import { expect, test, vi } from 'vitest';
+import { assert, expect, test } from 'vitest';
 import { rhoFor } from '@scs/protocol/core';
 import { Z95 } from '@scs/statistics/numbers';
-import { quoteFor, reportOn, storedWith } from '../../../testing/small-reports.ts';
+import { quoteFor, storedWith } from '../../../testing/small-reports.ts';
 import { stub } from '../../../testing/stubs.ts';
+import { newQuestion, nextStep } from '../next-step.ts';
 import { findingOf } from '../preliminary.ts';
-import { findKeys } from './search.ts';
 
 const BY_CODE = 'SELECT code, count(DISTINCT subject) FROM sale GROUP BY 1';
 
@@ -28,9 +28,14 @@ test.each([
 
 test('nothing is spelled where no fingerprint was found', async () => {
   const { preparation, requests } = await quoteFor(BY_CODE, { budget: 10 });
-  const run = vi.fn<() => unknown>(storedWith(requests[0]!, [[1000]]).open);
-  await findKeys(reportOn(BY_CODE), preparation.search!, stub({ run }));
-  expect(run).toHaveBeenCalledOnce();
+  const observation = { stored: async () => [] };
+  const sketch = await nextStep(newQuestion(preparation), observation, []);
+  assert(sketch.kind === 'sign');
+  const value = (await storedWith(requests[0]!, [[1000]]).open())!;
+  const next = await nextStep(sketch.question, observation, [
+    { key: sketch.key, outcome: { status: 'fulfilled', value } },
+  ]);
+  expect(next).toMatchObject({ request: { purpose: 'answer' } });
 });
 
 test.each([

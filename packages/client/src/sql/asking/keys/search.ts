@@ -25,7 +25,7 @@ import {
 } from '@scs/planner';
 import { ScsError } from '../../../errors.ts';
 import { requestOf } from '../request.ts';
-import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from '../runner.ts';
+import type { ReleasedTask, StoredTask, TaskRequest } from '../runner.ts';
 import { answersOf, type History } from '../stored/reuse.ts';
 import { commonFingerprints, spelledTexts } from './decode.ts';
 
@@ -90,7 +90,7 @@ const commonestThatFit = (fingerprints: readonly number[], bytes: number): numbe
   return kept.toSorted((a, b) => a - b);
 };
 
-const sketchRequest = (report: Report, allSearches: readonly Search[]): TaskRequest | undefined => {
+export const sketchRequest = (report: Report, allSearches: readonly Search[]): TaskRequest | undefined => {
   const searches = allSearches.filter(({ found }) => !found);
   if (searches.length === 0) return undefined;
   return requestOf(
@@ -105,7 +105,7 @@ const sketchRequest = (report: Report, allSearches: readonly Search[]): TaskRequ
 const LONGEST_TEXT = 255;
 const ONE_BYTE_TEXT = 1;
 
-const spellingRequest = (report: Report, allSearches: readonly Search[]): TaskRequest | undefined => {
+export const spellingRequest = (report: Report, allSearches: readonly Search[]): TaskRequest | undefined => {
   const open = allSearches.filter(isOpen);
   if (open.length === 0) return undefined;
   const bytes = bytesPerSearch(open.length);
@@ -164,6 +164,9 @@ export const findingsIn = (release: ReleasedTask): Finding[] => {
 const withFindings = (searches: readonly Search[], findings: readonly Finding[]): Search[] =>
   searches.map((search) => ({ ...search, found: findings.find(({ key }) => key === search.key) ?? search.found }));
 
+export const withFindingsOf = (release: ReleasedTask, searches: readonly Search[]): Search[] =>
+  withFindings(searches, findingsIn(release));
+
 export const withFoundKeys = (report: Report, searches: readonly Search[]): Report =>
   withKeys(report, new Map(searches.flatMap(({ key, found }) => (found?.keys ? [[key, found.keys]] : []))));
 
@@ -195,14 +198,4 @@ export const storedKeys = async ({ report, tasks }: History, rho: number): Promi
     searches = withFindings(searches, findings);
   }
   return searches;
-};
-
-/** Runs the Tasks that find the missing keys, and puts all into the report. Throws ScsError. */
-export const findKeys = async (report: Report, known: readonly Search[], runner: TaskRunner): Promise<Report> => {
-  let searches = known;
-  for (const requestFor of [sketchRequest, spellingRequest]) {
-    const request = requestFor(report, searches);
-    if (request) searches = withFindings(searches, findingsIn(await runner.run(request)));
-  }
-  return withFoundKeys(report, searches);
 };
