@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { symphony } from '../testing/cli.ts';
 
-const OF_ACCOUNT = ['deposit', 'withdraw', 'stake', 'unstake', 'rewards', 'claim'].map((verb) => `account ${verb}`);
+const OF_ACCOUNT = ['deposit', 'withdraw', 'statement', 'stake', 'unstake', 'rewards', 'claim'].map(
+  (verb) => `account ${verb}`,
+);
 
 test.each(['account', ...OF_ACCOUNT, 'group settlement', 'group supply'])(
   'the help of %s names its options',

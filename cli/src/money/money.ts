@@ -123,6 +123,19 @@ export const openMoney = async (invocation: Invocation<'wallet-secret' | 'contra
   return { wallet, ledger, genesis, checkContracts };
 };
 
+/** Opens the chain for a look at the address in the first argument, or else at the wallet's. */
+export const openAccount = async (
+  invocation: Invocation<'wallet-secret' | 'contract'>,
+): Promise<{ ledger: Ledger; address: string }> => {
+  const [address] = invocation.positionals;
+  if (address === undefined) {
+    const { ledger, wallet } = await openMoney(invocation);
+    return { ledger, address: wallet.address };
+  }
+  if (!/^0x[0-9a-f]{64}$/.test(address)) throw new UsageError(`${address} is not an address: 0x and 64 hex digits.`);
+  return { ledger: (await openLedger(invocation)).ledger, address };
+};
+
 /** Throws ScsError `AmountInvalid`. */
 export const parseAmountArgument = (text: string): bigint => {
   try {

@@ -9,7 +9,7 @@ export {
   type ContractsAt,
   type RecoveryActivity,
 } from './contract-state.ts';
-export { ticketOf, type Fate, type Signed, type Ticket } from './delivery.ts';
+export { sequenceNumberOf, ticketOf, type Fate, type Signed, type Ticket } from './delivery.ts';
 export { TransportError } from './http.ts';
 export { RateLimited } from './retry-after.ts';
 export { SendError } from './send-error.ts';

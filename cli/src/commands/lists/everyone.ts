@@ -15,6 +15,7 @@ const rewards = () => import('../money/rewards.ts');
 const rpc = () => import('../rpc.ts');
 const secrets = () => import('../group/secrets.ts');
 const stake = () => import('../money/stake.ts');
+const statement = () => import('../money/statement.ts');
 const version = () => import('../version.ts');
 
 export const forEveryone: readonly ListedCommand[] = [
@@ -33,6 +34,7 @@ export const forEveryone: readonly ListedCommand[] = [
   ...under('account', [
     listed('deposit', escrow, 'move SYM from the account into its escrow, for tasks'),
     listed('withdraw', escrow, 'ask for SYM back from escrow (AMOUNT), or collect it after its delay'),
+    listed('statement', statement, 'list what went into the escrow, and what it paid for'),
     listed('stake', stake, 'bond SYM as master, enterprise or producer'),
     listed('unstake', stake, 'ask for bonded SYM back (AMOUNT), or collect it after its delay'),
     listed('rewards', rewards, 'show what can be claimed, what is owed, and the next dividends'),

@@ -58,15 +58,17 @@ const sentences: Readonly<Record<string, (event: AccountEvent) => string>> = {
   Unstaked: (event) => `pay out ${event.amount} SYM that were bonded as ${event.role}`,
 };
 
-/** Nodes drop leading zeros of addresses in type names. */
 const withoutLeadingZeros = (address: string | undefined): string | undefined => address?.replace(/^0x0*/, '');
+/** Nodes may drop the leading zeros of an address. */
+export const isSameAddress = (shown: string | undefined, address: string): boolean =>
+  withoutLeadingZeros(shown) === withoutLeadingZeros(address);
 
 /** An event's type is `ADDRESS::MODULE::EVENT`. */
 const accountEventOf = ({ type, data }: ChainEvent, contract: string): AccountEvent | undefined => {
   const [address, , event] = type.split('::');
   const fields = Fields.safeParse(data).data;
   if (!event || !fields || !sentences[event]) return undefined;
-  if (withoutLeadingZeros(address) !== withoutLeadingZeros(contract)) return undefined;
+  if (!isSameAddress(address, contract)) return undefined;
   const { role, amount, repaid, withheld, ripens_at: ripensAt, expires_at: expiresAt } = fields;
   const details = { role, amount, repaid, withheld, ripensAt, expiresAt };
   const presentDetails = Object.entries(details).filter(([, value]) => value !== undefined);

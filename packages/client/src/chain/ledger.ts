@@ -60,14 +60,25 @@ const CATCH_UP_MS = 30_000;
 const BLOCK_MS = 100;
 
 const NOT_FOUND = 404;
-const PRUNED = 410;
+export const PRUNED = 410;
 
 /** Resolves to undefined if the request fails with this HTTP status. */
-const unlessStatus = <T>(status: number, asked: Promise<T>): Promise<T | undefined> =>
+export const unlessStatus = <T>(status: number, asked: Promise<T>): Promise<T | undefined> =>
   asked.catch((cause: unknown) => {
     if (cause instanceof AptosApiError && cause.status === status) return undefined;
     throw cause;
   });
+
+/** Returns the next batch's number at a version, or 0 before the contracts were initialised. */
+export const nextBatchAt = async ({ aptos, contract }: ContractsAt, version: bigint): Promise<bigint> => {
+  const asked = aptos.getAccountResource<{ next: unknown }>({
+    accountAddress: contract,
+    resourceType: `${contract}::settlement::Settlements`,
+    options: { ledgerVersion: version },
+  });
+  const found = await unlessStatus(NOT_FOUND, asked);
+  return found === undefined ? 0n : parseChainInteger(found.next);
+};
 
 export class Ledger {
   /** The SDK's client, also for transactions that call none of our contracts. */
@@ -126,6 +137,11 @@ export class Ledger {
     }
   }
 
+  /** Returns the first version that the node has not pruned. */
+  oldestVersion(): Promise<bigint> {
+    return this.#ask('the ledger', async () => parseChainInteger((await this.#info()).oldest_ledger_version));
+  }
+
   /** Returns the genesis digest that the contracts were initialised with, in hex. */
   async genesis(): Promise<string> {
     const [digest] = await this.view('committee::genesis', []);
@@ -157,7 +173,7 @@ export class Ledger {
     // search, and another node behind the same URL may keep less history.
     let newestPruned = -1n;
     const isSettledAt = async (at: bigint): Promise<boolean> => {
-      const next = await unlessStatus(PRUNED, this.#nextBatch(at));
+      const next = await unlessStatus(PRUNED, nextBatchAt({ aptos: this.aptos, contract: this.#contract }, at));
       if (next !== undefined) return next > batch;
       if (at > newestPruned) newestPruned = at;
       return false;
@@ -170,17 +186,6 @@ export class Ledger {
     if (version === undefined) return undefined;
     // If the version before it is pruned, the batch may have been settled earlier.
     return version - 1n <= newestPruned ? undefined : version;
-  }
-
-  /** Returns the next batch's number at a version, or 0 before the contracts were published. */
-  async #nextBatch(at: bigint): Promise<bigint> {
-    const asked = this.aptos.getAccountResource<{ next: unknown }>({
-      accountAddress: this.#contract,
-      resourceType: `${this.#contract}::settlement::Settlements` as `${string}::${string}::${string}`,
-      options: { ledgerVersion: at },
-    });
-    const found = await unlessStatus(NOT_FOUND, asked);
-    return found === undefined ? 0n : parseChainInteger(found.next);
   }
 
   /** Returns undefined if the node doesn't know the transaction or has not executed it. */

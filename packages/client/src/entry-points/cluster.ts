@@ -3,6 +3,8 @@ export { describeAccountEvent, formatChainTime, type AccountEvent } from '../cha
 export { readBond, type Bond } from '../chain/bond.ts';
 export { noChainError, toChainError } from '../chain/chain-errors.ts';
 export { assessClaims, dividendCalls, type AssessedClaim, type ClaimState } from '../chain/dividend-claims.ts';
+export { readEscrowHistory, type EscrowHistory } from '../chain/escrow-history.ts';
+export type { Holdings, Movement } from '../chain/escrow-movements.ts';
 export {
   accountOf,
   Ledger,
