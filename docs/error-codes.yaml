@@ -128,6 +128,27 @@ topics:
         fix: |-
           Read the message of `kubectl describe task NAME`, whose reason has its heading on this page. If the signer
           runs and can't be read, `networkPolicy.metricsFrom` does not name your Prometheus.
+      TaskStalled:
+        cause: An alert. An applied Task without a schedule is stalled, and gets no answer until a person acts.
+        fix: |-
+          Read the message of `kubectl describe task NAME`, whose reason has its heading on this page. Delete the Task
+          if nobody needs its answer.
+      TaskQueued:
+        cause: |-
+          An alert. For half an hour, an applied Task without a schedule has waited for the signer, for its next try,
+          or for the masters to admit it.
+        fix: |-
+          Read the reason in `kubectl describe task NAME`. With `Planning` or no status, the signer is busy or stuck:
+          read its log. With `Submitted` or `MastersReadOnly`, ask the group's operator to run `kubectl symphony masters`.
+          With `Retrying`, the message names the cause.
+      TaskOverdue:
+        cause: |-
+          An alert. For over a day, an applied Task without a schedule has waited for budget or for the end of its run.
+          Trainings, reviews and waits for owners' approvals don't count.
+        fix: |-
+          Read the message of `kubectl describe task NAME`. With `DailyLimitReached`, more is asked than the signer's
+          daily limit allows. With `BudgetHeldBack`, ask with the budget that it names. Otherwise the masters have
+          stopped: ask the group's operator.
       BudgetHeldBack:
         cause: The Task would take budget that is held back for the signer's schedules, or for questions that have begun.
         fix: Wait for the time or the answers that the message names, or ask with the budget that it names.
@@ -426,7 +447,7 @@ topics:
       AccuracyUnreachable:
         cause: |-
           The plugin refused a question, because the budget that it may take can't buy the accuracy of `--within`, or
-          any useful one.
+          any useful one. The signer refuses a schedule whose share is that small.
         fix: |-
           Give the `--budget` that the message names, or ask for coarser cells or a longer period. See
           [Budget and accuracy](guides/budget.md).

@@ -98,7 +98,7 @@ resources:
 logLevel: info
 
 alerts:
-  # Make a PrometheusRule with an alert on reports that are stalled or late, and the PodMonitor that has the signer's figures read. Needs the Prometheus operator's custom resources, and networkPolicy.metricsFrom.
+  # Make a PrometheusRule with alerts on Tasks that are stalled, queued or late, and the PodMonitor that has the signer's figures read. Needs the Prometheus operator's custom resources, and networkPolicy.metricsFrom.
   enabled: false
   # Labels by which your Prometheus chooses rules and monitors, such as `release: NAME` of kube-prometheus-stack.
   # @schema {type: object, additionalProperties: {type: string}}

@@ -32,6 +32,29 @@ spec:
           annotations:
             summary: A scheduled report is stalled or over an hour late, or the signer is down. The label task names the report.
             runbook_url: "{{ $runbook }}#reportlate"
+        # A wait goes on across a restart of the signer, whose new pod has other labels.
+        - alert: TaskStalled
+          expr: max by (namespace, task) (last_over_time(scs_signer_task_waiting{ {{- $here }},awaits="person"}[5m]))
+          for: 15m
+          labels: { severity: warning }
+          annotations:
+            summary: A Task without a schedule is stalled, and needs a person. The label task names it.
+            runbook_url: "{{ $runbook }}#taskstalled"
+        - alert: TaskQueued
+          expr: max by (namespace, task) (last_over_time(scs_signer_task_waiting{ {{- $here }},awaits="turn"}[5m]))
+          for: 30m
+          labels: { severity: warning }
+          annotations:
+            summary: A Task without a schedule has waited half an hour for the signer or the masters. The label task names it.
+            runbook_url: "{{ $runbook }}#taskqueued"
+        # A Task may rightly wait 24 hours for the signer's daily limit.
+        - alert: TaskOverdue
+          expr: max by (namespace, task) (last_over_time(scs_signer_task_waiting{ {{- $here }},awaits=~"budget|run"}[5m]))
+          for: 25h
+          labels: { severity: warning }
+          annotations:
+            summary: A Task without a schedule has waited over a day for budget or for its run. The label task names it.
+            runbook_url: "{{ $runbook }}#taskoverdue"
         - alert: ReconcileFailing
           expr: scs_reconcile_failing_seconds{ {{- $here }},queue="signer"} > 300
           for: 5m

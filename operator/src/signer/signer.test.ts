@@ -214,3 +214,17 @@ test('its metrics say which report is stalled, and how late each is', async () =
     'scs_signer_report_late_seconds{task="wrong"} 7200',
   ]);
 });
+
+test('its metrics say what each Task without a schedule waits for', async () => {
+  const signer = new TestSigner({ SCS_MAX_FEE_PER_DAY: '999' });
+  signer.masters.firstStatus = COMPLETED;
+  await signer.ask(SHORT, 'answered');
+  signer.masters.firstStatus = RUNNING;
+  await signer.ask(SHORT, 'running');
+  await signer.ask({ ...SHORT, maxFee: 'much' }, 'wrong');
+  const { registry } = await start(signer);
+  expect((await registry.metrics()).match(/^scs_signer_task.*/gm)).toEqual([
+    'scs_signer_task_waiting{task="running",awaits="run"} 1',
+    'scs_signer_task_waiting{task="wrong",awaits="person"} 1',
+  ]);
+});

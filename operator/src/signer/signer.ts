@@ -19,6 +19,7 @@ import { Pools } from './schedule/pools.ts';
 import { taskNameOf } from './secret.ts';
 import { Turns } from './spending/turns.ts';
 import { reconcileTask } from './task-reconciler.ts';
+import { waitingMetrics } from './waiting-metrics.ts';
 
 const STUCK_MS = 600_000;
 const POLICY_POLL_MS = { ready: 5_000, unready: 1_000 };
@@ -136,6 +137,7 @@ export const runSigner = async (
     },
   });
   reportMetrics(health.registry, () => tasks.list(), context);
+  waitingMetrics(health.registry, context.tasks);
   health.watchLoop({ name: 'queue', lastProgressAt: () => queue.lastProgressAt(), maxAgeMs: STUCK_MS });
   health.watchLoop({ name: 'tasks', lastProgressAt: () => tasks.lastProgressAt(), maxAgeMs: STUCK_MS });
   const answers = watchAnswers(context, (name) => {

@@ -71,6 +71,21 @@ test.each([
   expect(configOf(await render(...set)).limits).toMatchObject(limits);
 });
 
+const promtoolFaults = async (
+  objects: Awaited<ReturnType<typeof render>>,
+  tests: readonly object[],
+): Promise<string> => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-alerts-'));
+  writeFileSync(join(folder.path, 'rules.yaml'), stringify(theOne(objects, 'PrometheusRule', 'scs-signer').spec));
+  writeFileSync(join(folder.path, 'test.yaml'), stringify({ rule_files: ['rules.yaml'], tests }));
+  const { code, stdout, stderr } = await tryRun(await ensurePromtool(), [
+    'test',
+    'rules',
+    join(folder.path, 'test.yaml'),
+  ]);
+  return code === 0 ? '' : `promtool failed: ${stdout}${stderr}`;
+};
+
 test('Prometheus may read the signer, and alerts on a report that is stalled or late', async () => {
   const objects = await render('alerts.enabled=true', 'networkPolicy.metricsFrom[0].ipBlock.cidr=10.0.0.0/24');
   expect(theOne(objects, 'NetworkPolicy', 'scs-signer-metrics').spec).toMatchObject({
@@ -104,13 +119,45 @@ test('Prometheus may read the signer, and alerts on a report that is stalled or 
     firing([up, ...reports], ['{task="late"}', '{task="stalled"}', '{task="retried"}']),
     firing([{ ...up, values: '0x20' }], ['{}']),
   ];
-  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-alerts-'));
-  writeFileSync(join(folder.path, 'rules.yaml'), stringify(theOne(objects, 'PrometheusRule', 'scs-signer').spec));
-  writeFileSync(join(folder.path, 'test.yaml'), stringify({ rule_files: ['rules.yaml'], tests }));
-  const { code, stdout, stderr } = await tryRun(await ensurePromtool(), [
-    'test',
-    'rules',
-    join(folder.path, 'test.yaml'),
-  ]);
-  expect(code, stdout + stderr).toBe(0);
+  expect(await promtoolFaults(objects, tests)).toBe('');
+});
+
+test('a Task without a schedule fires an alert once its wait is too long', async () => {
+  const objects = await render('alerts.enabled=true', 'networkPolicy.metricsFrom[0].ipBlock.cidr=10.0.0.0/24');
+  const waiting = (task: string, awaits: string, values: string, labels = 'namespace="keys",pod="old"') => ({
+    series: `scs_signer_task_waiting{${labels},task="${task}",awaits="${awaits}"}`,
+    values,
+  });
+  const series = [
+    waiting('stalled', 'person', '1x40'),
+    waiting('corrected', 'person', '1x8 stale'),
+    waiting('queued', 'turn', '1x40'),
+    waiting('restarted', 'turn', '1x20 stale'),
+    waiting('restarted', 'turn', '_x23 1x17', 'namespace="keys",pod="new"'),
+    // Its owners approve it after a day, and it then runs at once.
+    waiting('approved', 'turn', '1 stale'),
+    waiting('approved', 'run', '_x1500 1x20'),
+    waiting('limited', 'budget', '1x1440 stale'),
+    waiting('held', 'budget', '1x1520'),
+    waiting('frozen', 'run', '1x1520'),
+    waiting('foreign', 'person', '1x40', 'namespace="other"'),
+  ];
+  const firingAt = (time: string, alerts: Readonly<Record<string, string>>) => ({
+    expr: 'count by (task, alertname) (ALERTS{alertname=~"Task.*",alertstate="firing"})',
+    eval_time: time,
+    exp_samples: Object.entries(alerts).map(([task, alert]) => ({
+      labels: `{task="${task}",alertname="${alert}"}`,
+      value: 1,
+    })),
+  });
+  const expected = [
+    firingAt('12m', {}),
+    firingAt('16m', { stalled: 'TaskStalled' }),
+    firingAt('35m', { stalled: 'TaskStalled', queued: 'TaskQueued', restarted: 'TaskQueued' }),
+    firingAt('24h', {}),
+    firingAt('25h10m', { held: 'TaskOverdue', frozen: 'TaskOverdue' }),
+  ];
+  expect(await promtoolFaults(objects, [{ interval: '1m', input_series: series, promql_expr_test: expected }])).toBe(
+    '',
+  );
 });
