@@ -150,3 +150,42 @@ test('a schedule that anybody may have written takes no room', async () => {
   await signer.ask({ ...SHORT, schedule: WEEKLY });
   expect(signer.task()!.status!.share!.perRun).toBe('0.943%');
 });
+
+/** Below this part of the budget, each question's answer is all noise. */
+const drownBelow = ({ masters }: TestSigner, part: number): void => {
+  const quote = masters.quote.bind(masters);
+  vi.spyOn(masters, 'quote').mockImplementation(async (task, record) => {
+    const quoted = await quote(task, record);
+    return { ...quoted, isAllNoise: quoted.microRho < part * WHOLE };
+  });
+};
+
+test('schedules whose share buys only noise pay nothing, and leave their room to the others', async () => {
+  const signer = aSigner();
+  drownBelow(signer, 0.002);
+  const names = applyMany(signer, 10, { schedule: WEEKLY });
+  await inRounds(signer, names);
+
+  const answered = names.filter((name) => signer.shown(name) === READY);
+  const refused = names.filter((name) => signer.shown(name) === 'Stalled AccuracyUnreachable');
+  // Half of the budget lasts four reports for 53 runs of 0.2 %.
+  expect([answered.length, refused.length]).toEqual([4, 6]);
+  for (const name of answered) expect(paidBy(signer, name)).toBeGreaterThanOrEqual(0.002 * WHOLE);
+  expect(refused.flatMap((name) => chargesOf(signer, name))).toEqual([]);
+  expect(signer.task(refused[0])!.status!.message).toMatch(/^Its share is 0\.1\d*% .* remove spec.schedule from other/);
+
+  signer.deleteTask(answered[0]);
+  await signer.after(100, answered[0]);
+  await inRounds(signer, [refused[0]!]);
+  expect(signer.shown(refused[0])).toBe(READY);
+});
+
+test.for([{}, { schedule: WEEKLY, privacy: { budget: '0.1%' } }])(
+  'a budget that no share has lowered is paid, however noisy: %j',
+  async (spec) => {
+    const signer = aSigner();
+    drownBelow(signer, 1);
+    await inRounds(signer, applyMany(signer, 1, spec));
+    expect(signer.shown('report-0')).toBe(READY);
+  },
+);

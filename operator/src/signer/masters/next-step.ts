@@ -33,6 +33,8 @@ export interface RunQuote {
   readonly budget: Budget;
   /** Says why the run would fail now, apart from its budget. */
   readonly obstacle?: ScsError | undefined;
+  /** Whether noise would probably drown the whole answer, judged by the Vaults' size bands. */
+  readonly isAllNoise?: boolean | undefined;
 }
 
 /** The characters kept of a name. This leaves room for the id and for a round's suffix. */
@@ -221,6 +223,7 @@ export const quoteOf = async (
     microRho: asMicroRho(quote.cost.rho),
     budget: await current(budgetOfQuote(quote, signedAtMs), policy),
     obstacle: obstacle ?? absence(availability, quorum),
+    isAllNoise: quote.isAllNoise,
   };
 };
 

@@ -142,3 +142,22 @@ test.each([
   served.slot = { state: 'Away' };
   expect((await quote()).obstacle?.message).toContain(`back: ${served.vaults.join(', ')}.`);
 });
+
+const BY_WEEK = `SELECT age_group, date_trunc('week', purchase_day), sum(spend) FROM retail.purchase
+  WHERE purchase_day >= '2025-06-02' AND purchase_day < '2025-12-01' GROUP BY 1, 2`;
+
+test.for([
+  { sql: BY_WEEK, maxMicroRho: undefined, isAllNoise: false },
+  { sql: BY_WEEK, maxMicroRho: 4_000, isAllNoise: true },
+  // The count is still of use.
+  { sql: `${BY_WEEK}; SELECT count(DISTINCT subject) FROM retail.purchase`, maxMicroRho: 4_000, isAllNoise: false },
+])(
+  'the quote at $maxMicroRho micro-rho says that all is noise: $isAllNoise',
+  async ({ sql, maxMicroRho, isAllNoise }) => {
+    const { served, masters, task, record, sign } = await setUp({ ...SHORT, sql });
+    served.slot = { sizeBand: 0 };
+    expect(await masters.quote(task, { ...record, maxMicroRho })).toMatchObject({ isAllNoise, obstacle: undefined });
+    // Planning alone would pay for the bounds.
+    expect(await sign({ maxMicroRho })).toMatchObject({ answers: false });
+  },
+);

@@ -77,6 +77,19 @@ export const scheduleRefusal = (
   );
 };
 
+/** Stalls a run whose share buys only noise. A named budget is the user's own choice, and is not judged. */
+export const noiseRefusal = (microRho: number, { pool, holdings, budget }: Allocation): ScsError => {
+  const remedies = [
+    'Ask less often or for coarser cells',
+    holdings.length > 1 && 'remove spec.schedule from other Tasks',
+    pool.percent < 100 && RAISE,
+  ].filter(Boolean);
+  return new ScsError(
+    'AccuracyUnreachable',
+    `Its share is ${shareOfBudget(microRho, budget)} for each run, and noise would probably drown the whole answer. So this run is not paid for. ${remedies.join(', or ')}. With spec.privacy.budget it is asked anyway.`,
+  );
+};
+
 /** Keeps a question without a schedule out of the shares. */
 export const heldBackRefusal = (task: AppliedTask, microRho: number, allocation: Allocation): ScsError | undefined => {
   const { pool, holdings, budget } = allocation;

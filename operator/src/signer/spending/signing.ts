@@ -1,13 +1,13 @@
 /** Signs a question's next step within the limits, and records it. Nothing else spends. */
 import { ScsError } from '@scs/client/core';
-import { rhoOfEpsilon } from '@scs/protocol/core';
+import { remembered, rhoOfEpsilon } from '@scs/protocol/core';
 import { costOf, namesBudget, type AppliedTask } from '../applied-task.ts';
 import type { SignerContext } from '../context.ts';
 import type { RunQuote } from '../masters/next-step.ts';
 import { checkClock, probePolicy } from '../policy.ts';
 import type { QuestionRecord } from '../records.ts';
 import { claimsOf } from '../schedule/claims.ts';
-import { availableTo, heldBackRefusal, scheduleRefusal } from '../schedule/refusals.ts';
+import { availableTo, heldBackRefusal, noiseRefusal, scheduleRefusal } from '../schedule/refusals.ts';
 import { allocationFor, outlookOf, storeAllocation } from '../schedule/review.ts';
 import type { Allocation } from '../schedule/shares.ts';
 import { holdRefusal, holdsOf } from './holds.ts';
@@ -90,8 +90,9 @@ const termsOf = async (context: SignerContext, task: AppliedTask, record: Questi
   const begunWith = steps.length > 0 ? record.maxMicroRho : undefined;
   if (!hasRivals && !mayLower && failingSinceMs === undefined) return { maxMicroRho: begunWith };
 
-  const quoteAt = (maxMicroRho: number | undefined): Promise<RunQuote> =>
-    masters.quote(task, { ...record, steps: [], maxMicroRho });
+  const quoteAt = remembered((maxMicroRho: number | undefined) =>
+    masters.quote(task, { ...record, steps: [], maxMicroRho }),
+  );
   const quote = await quoteAt(undefined);
   const allocation = hasRivals ? await allocationFor(context, task, record, quote) : undefined;
   const share = allocation?.pool.shares[id];
@@ -105,6 +106,8 @@ const termsOf = async (context: SignerContext, task: AppliedTask, record: Questi
 
   const most = share ? Math.min(limit, availableTo(share, allocation)) : limit;
   const maxMicroRho = mayLower ? await loweredTo(most, quote, quoteAt) : begunWith;
+  const isLoweredToShare = share && mayLower && maxMicroRho !== undefined;
+  if (isLoweredToShare && (await quoteAt(maxMicroRho)).isAllNoise) throw noiseRefusal(maxMicroRho, allocation);
   // A lowered budget has a lower price, which `maxFee` may cover.
   const cause =
     failingSinceMs !== undefined && lastingCause(maxMicroRho === undefined ? quote : await quoteAt(maxMicroRho), least);

@@ -55,7 +55,7 @@ const peopleNeeded = ({ report, budgetRequest, known, setting }: Preparation): n
 const ABOUT_SUMS: ReadonlySet<string> = new Set(['noise-expected', 'suppression-expected', 'budget-pace']);
 
 export const asFitQuote = ({ today }: Report, ofJoin: ReportQuote): FitQuote => {
-  const { preparation, forecasts: _, ...quote } = ofJoin;
+  const { preparation, forecasts: _, isAllNoise: _ofSums, ...quote } = ofJoin;
   const needed = peopleNeeded(preparation);
   const most = peopleOf(quote.quoteContext)?.most ?? Infinity;
   const tooFew = most < needed && !quote.isStored ? [tooFewWarning(needed, most)] : [];

@@ -27,7 +27,7 @@ import {
 } from './budget/expected-error.ts';
 import { inUnitOf, isShownDirectly, rhoOf, type AggregateBudget } from './budget/split.ts';
 import { statementWarnings, type StatedFacts } from './statement-warnings.ts';
-import type { Preparation } from './preparation.ts';
+import { partsIn, type Preparation } from './preparation.ts';
 import { peopleOf, withOnly, type QuoteContext } from './quote-context.ts';
 import type { ReleasedAnswer } from './stored/reuse.ts';
 import { finalBudgets } from './tasks.ts';
@@ -77,18 +77,23 @@ const expectedPeople = (
   return { count, text: `${seen ? 'about' : 'at most'} ${Math.round(count).toLocaleString('en-US')} people` };
 };
 
-const noiseWarnings = (
-  { aggregate, rho, sums }: AggregateBudget,
-  preparation: Preparation,
-  people: ExpectedPeople,
-): Note[] => {
+const judgedSums = ({ aggregate, sums }: AggregateBudget): SumBudget[] =>
+  sums.filter(({ source }, i) => isMeasured(aggregate, i) && source !== 'squared');
+
+const drownedSums = (budget: AggregateBudget, preparation: Preparation, people: ExpectedPeople): SumBudget[] => {
+  const { aggregate, rho, sums } = budget;
   const cells = possibleCellsIn(aggregate);
   const knownErrors = expectedErrors(aggregate, rho, preparation);
-  const drowned = sums.filter((sumBudget, i) => {
-    if (!isMeasured(aggregate, i) || sumBudget.source === 'squared') return false;
-    const error = knownErrors[i] ?? guessedRelativeError(cells, sumBudget, people.count, preparation.setting.draws);
-    return error >= DROWNING_ERROR;
+  return judgedSums(budget).filter((sumBudget) => {
+    const known = knownErrors[sums.indexOf(sumBudget)];
+    return (known ?? guessedRelativeError(cells, sumBudget, people.count, preparation.setting.draws)) >= DROWNING_ERROR;
   });
+};
+
+const noiseWarnings = (budget: AggregateBudget, preparation: Preparation, people: ExpectedPeople): Note[] => {
+  const { aggregate, sums } = budget;
+  const cells = possibleCellsIn(aggregate);
+  const drowned = drownedSums(budget, preparation, people);
   const labels = drowned.map((one) => {
     const { label, isCentred } = one.sum;
     return writtenLabel(isCentred ? withoutMiddles(label) : label, aggregate.block.measures, sums.indexOf(one));
@@ -268,6 +273,19 @@ export const forecastIn = (preparation: Preparation, quoteContext: QuoteContext)
     ),
   );
 };
+
+/** Whether each sum that is asked gets the warning `noise-expected`, and no stored answer adds anything. */
+export const isAllDrowned = (preparation: Preparation, quoteContext: QuoteContext): boolean =>
+  partsIn(preparation).every((part) => {
+    const population = peopleOf(withOnly(quoteContext, part.report.only))?.most;
+    const isDrowned = (budget: AggregateBudget): boolean => {
+      const people = expectedPeople(budget.aggregate, part, population);
+      const drowned = people ? drownedSums(budget, part, people).length : 0;
+      return drowned > 0 && drowned === judgedSums(budget).length;
+    };
+    const budgets = finalBudgets(part);
+    return part.reused.size === 0 && budgets.length > 0 && budgets.every(isDrowned);
+  });
 
 /**
  * The rho that a question will probably take, while its quote can only name the limit. Undefined

@@ -20,7 +20,7 @@ import { prepare } from './prepare.ts';
 import { budgetRequestOf, type QuoteRequest } from './budget-request.ts';
 import { accuracyRefusal } from './budget/accuracy-refusal.ts';
 import { paceWarning } from './budget/pace-warning.ts';
-import { forecastIn, likelyRho, type StatementForecast } from './forecast.ts';
+import { forecastIn, isAllDrowned, likelyRho, type StatementForecast } from './forecast.ts';
 import { reportQuoteContext } from './join-quote-context.ts';
 import { hasAllSumsStored, needsEarlierTasks, partsIn, withoutSums, type Preparation } from './preparation.ts';
 import { costOf, obstacleTo, specOf, type QuoteContext, type Terms } from './quote-context.ts';
@@ -120,6 +120,7 @@ export const quoteOf = async (
     preparation,
     forecasts,
     isStored: requests.length === 0,
+    isAllNoise: notes.some(({ code }) => code === 'noise-expected') && isAllDrowned(preparation, quoteContext),
   };
 };
 

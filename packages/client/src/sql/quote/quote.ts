@@ -20,6 +20,8 @@ export interface Quote {
   readonly warnings: readonly Note[];
   /** Whether earlier Tasks hold the whole answer, so that asking is free. */
   readonly isStored: boolean;
+  /** Whether the forecast expects noise to drown all that is asked. */
+  readonly isAllNoise?: boolean;
 }
 
 /** `own` are the notes of this kind of question. It is sure to cost `leastRho`. */
