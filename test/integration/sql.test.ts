@@ -19,6 +19,7 @@ import { startSystem, type ConsoleSystem } from './console/system.ts';
 import { until } from './masters/group.ts';
 import { fitScenario } from './sql/fit.ts';
 import { libraryScenarios } from './sql/library.ts';
+import { lookupScenario } from './sql/lookup.ts';
 import { serveScenarios } from './sql/serve-scenarios.ts';
 
 const ending = new AsyncDisposableStack();
@@ -90,6 +91,8 @@ test('a report is explained for free, answered by two Tasks, and then stored', a
   expect(await system.command(['result', tasks[0].name])).toContain('sum(spend) up to');
   expect(await taskCount()).toBe(2);
 });
+
+lookupScenario(() => system);
 
 test('what would fail is refused before anything is paid', async () => {
   const before = await taskCount();

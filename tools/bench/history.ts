@@ -3,8 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
-import { labelOf } from '@scs/client/internal/sql/asking/stored/row-labels.ts';
-import { LABELLED_AT_ONCE, ROWS_LABEL } from '@scs/client/internal/task/rows-label.ts';
+import { answerLabelsOf } from '@scs/client/internal/task/answer-labels.ts';
 import type { TaskObject } from '@scs/operator/internal/master/task-objects.ts';
 import { decodeReportPlan } from '@scs/protocol/sql';
 import { ConcurrencyLimiter } from '@scs/runtime';
@@ -59,21 +58,14 @@ const idleRequests = async (count: number): Promise<Comparison> => {
   return { none, many: await idleHour() };
 };
 
-/**
- * The number of copies that are created without a label. `sql` finds earlier Tasks by a label, and
- * labels a limited number of unlabelled Tasks in each run. These copies and the original Task
- * together reach that limit exactly.
- */
-const UNLABELLED = LABELLED_AT_ONCE.most - 1;
-
-/** Adds the same report for each earlier day. The older ones have the labels that questions set. */
+/** Adds the same report for each earlier day. */
 const addHistory = async (system: ConsoleSystem, count: number): Promise<void> => {
   const { metadata, spec, status, ...type } = (await system.tasks())[0]!;
   const user = system.group.clusterAs(system.kubeconfig, 'kubectl-symphony');
   const copy = async (daysAgo: number): Promise<void> => {
     const earlier = (day: string): string => new Date(Date.parse(day) - daysAgo * DAY_MS).toISOString().slice(0, 10);
     const sqlPlan = spec!.sqlPlan!.replaceAll(ISO_DATES, earlier);
-    const labels = daysAgo > UNLABELLED ? { [ROWS_LABEL]: labelOf(decodeReportPlan(sqlPlan), 'ownPeriod') } : {};
+    const labels = Object.fromEntries(answerLabelsOf(decodeReportPlan(sqlPlan)).map((label) => [label, '']));
     const created = await user.create<TaskObject>({
       ...type,
       metadata: { name: `report-${daysAgo}`, namespace: 'roastery', labels, annotations: metadata.annotations! },
@@ -99,8 +91,8 @@ const storeAnswer = async (system: ConsoleSystem): Promise<void> => {
   await Promise.all([0, 1, 2].map((master) => system.group.stopMaster(master)));
 };
 
-/** Times `sql` in milliseconds. `labelling` is its first run after the Tasks are added. */
-const startsOfSql = async (count: number, runs: number): Promise<Comparison & { readonly labelling: number }> => {
+/** Times `sql` in milliseconds. */
+const startsOfSql = async (count: number, runs: number): Promise<Comparison> => {
   await using ending = new AsyncDisposableStack();
   const system = await startSystem(ending);
   await storeAnswer(system);
@@ -120,8 +112,7 @@ const startsOfSql = async (count: number, runs: number): Promise<Comparison & { 
   await step('a first question, which is not counted', timeOnce);
   const none = await medianMs();
   await step(`${count.toLocaleString('en-US')} copies`, () => addHistory(system, count));
-  const labelling = await timeOnce();
-  return { none, labelling, many: await medianMs() };
+  return { none, many: await medianMs() };
 };
 
 const etcdVersion = async (): Promise<string> => {
@@ -141,12 +132,11 @@ export const history = async (count: number, runs: number): Promise<BenchReport>
   const requests = await step('two idle hours of a master', () => idleRequests(count));
   const starts = await startsOfSql(count, runs);
   const etcd = await etcdVersion();
-  const labelled = Math.min(count, UNLABELLED) + 1;
   return {
     name: 'history',
     work: [
       "The requests are those of a master's cache of Tasks and its projection, on a fake API server and clock. They leave out the probes and the register, which don't depend on Tasks.",
-      `The command sql prints a stored answer from a real API server, as the median of ${runs} waits. The finished Tasks are the same report for earlier days, and all but ${UNLABELLED} are created with their labels. KUBEBUILDER_ASSETS may name a folder with a newer etcd and control plane.`,
+      `The command sql prints a stored answer from a real API server, as the median of ${runs} waits. The finished Tasks are the same report for earlier days. KUBEBUILDER_ASSETS may name a folder with a newer etcd and control plane.`,
     ],
     tables: [
       {
@@ -154,10 +144,6 @@ export const history = async (count: number, runs: number): Promise<BenchReport>
         rows: [
           row('API requests in an idle hour', digits, requests),
           row(`sql, with etcd ${etcd}`, milliseconds, starts),
-          row(`the same while it labels ${labelled} Tasks`, milliseconds, {
-            none: starts.none,
-            many: starts.labelling,
-          }),
         ],
       },
     ],

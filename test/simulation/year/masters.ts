@@ -21,7 +21,7 @@ import { TaskReconciler } from '@scs/operator/internal/master/projection/task-re
 import { parseTaskObject, type TaskObject } from '@scs/operator/internal/master/task-objects.ts';
 
 /** The plugin's JSON Patch tests the uid. It then sets either one label or all of them. */
-type LabelPatch = readonly [test: unknown, add: { path: string; value: string | Record<string, string> }];
+type LabelPatch = { readonly metadata: { readonly labels: Record<string, string> } };
 
 export class YearMasters extends WorldMasters {
   /** The Kubernetes user who asks. Its key folder has the same name. */
@@ -114,10 +114,9 @@ export class YearMasters extends WorldMasters {
     return created;
   }
 
-  #labelTask(name: string, [, { path, value }]: LabelPatch): KubeObject {
+  #labelTask(name: string, patch: LabelPatch): KubeObject {
     const task = this.#cluster.find('Task', name)!;
-    const key = path.replace('/metadata/labels/', '').replace('~1', '/');
-    const labels = typeof value === 'string' ? { ...task.metadata.labels, [key]: value } : value;
+    const labels = { ...task.metadata.labels, ...patch.metadata.labels };
     const labelled = { ...task, metadata: { ...task.metadata, labels } };
     this.#cluster.put(labelled);
     return labelled;

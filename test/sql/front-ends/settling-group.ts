@@ -7,12 +7,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { NOW, symphony, type CliRun, type RunOptions } from '@scs/cli/testing/cli.ts';
 import { readPublicFile, readSeed } from '@scs/client/core';
+import type { TaskSelection } from '@scs/client/internal/kube/client.ts';
 import type { PublicOdometer, PublishedSlot } from '@scs/client/internal/kube/objects.ts';
 import { readSavedResult, type SavedResult } from '@scs/client/internal/result/saved-result.ts';
 import { withTableFile } from '@scs/client/internal/tables/table-file.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { forbidden, notFound, testApiServer, type FakeApiResponse } from '@scs/client/testing/api-server.ts';
 import { recordedFile } from '@scs/client/testing/recorded.ts';
+import { selected } from '@scs/client/testing/selectors.ts';
 import { settledTask, submitterFolder } from '@scs/client/testing/settled-task.ts';
 import { identifiersOf, semanticVersion } from '@scs/protocol/catalogue';
 import { encodeGenesis, usages, type Genesis } from '@scs/protocol/governance';
@@ -113,6 +115,9 @@ export class SettlingGroup implements AsyncDisposable {
   /** The Tasks that were created, as they were sent. */
   created: Task[] = [];
   published: Published = {};
+  /** Counts the lists of Tasks that a real API server would read from etcd. */
+  scans = 0;
+  isCacheEmpty = false;
   /** Other Tasks are recorded, and then refused. */
   settles: (task: Task) => boolean = () => true;
   /** The time at which Tasks are admitted. */
@@ -127,7 +132,11 @@ export class SettlingGroup implements AsyncDisposable {
   static async start(changes: Partial<Genesis> = {}): Promise<SettlingGroup> {
     const group = new SettlingGroup(aGenesis({ catalogue: CATALOGUE, ...changes }));
     group.#ending.defer(() => rmSync(group.#folder, { recursive: true }));
-    const server = group.#ending.use(await testApiServer((path, body) => group.#answer(path, body)));
+    const server = group.#ending.use(
+      await testApiServer((path, body, { url = '' }) =>
+        group.#answer(path, body, Object.fromEntries(new URL(url, 'http://localhost').searchParams)),
+      ),
+    );
     writeFileSync(group.files.kubeconfig, server.kubeconfig);
     writeFileSync(group.files.genesis, encodeGenesis(group.#genesis));
     await submitterFolder(group.files.keys, 'roastery', RESULT_KEY);
@@ -138,6 +147,7 @@ export class SettlingGroup implements AsyncDisposable {
   reset(published: Published = {}): void {
     this.#objects.clear();
     this.created = [];
+    this.isCacheEmpty = false;
     this.published = published;
   }
 
@@ -147,7 +157,7 @@ export class SettlingGroup implements AsyncDisposable {
     return symphony([...args, ...flags, '-n', NAMESPACE], options);
   }
 
-  async #answer(path: string, body: unknown): Promise<FakeApiResponse> {
+  async #answer(path: string, body: unknown, selection: TaskSelection): Promise<FakeApiResponse> {
     const [kind = '', name = ''] = path.split('/').slice(-2);
     if (name === 'selfsubjectreviews') return { body: { status: { userInfo: { username: 'roastery' } } } };
     if (body && name === 'tasks') return this.#create(body as Task).catch((error: unknown) => forbidden(String(error)));
@@ -155,13 +165,26 @@ export class SettlingGroup implements AsyncDisposable {
       const { slots = () => vaultNames.map((vault) => aSlot(vault)), odometers = [] } = this.published;
       return { body: { status: { places: slots(name), odometers } } };
     }
-    if (name === 'tasks') {
-      const items = this.created.flatMap(({ metadata }) => this.#objects.get(metadata.name) ?? []);
-      return { body: { items } };
-    }
+    if (name === 'tasks') return this.#list(selection);
     if (kind !== 'tasks' && kind !== 'configmaps') return { body: { items: [] } };
     const object = this.#objects.get(name);
+    if (object && body) this.#label(object as Task, body as Task);
     return object ? { body: object } : notFound(kind, name);
+  }
+
+  /** The Tasks that have a result, oldest first. */
+  get tasks(): Task[] {
+    return this.created.flatMap(({ metadata }) => (this.#objects.get(metadata.name) as Task | undefined) ?? []);
+  }
+
+  #list(selection: TaskSelection): FakeApiResponse {
+    const isCached = selection.resourceVersion === '0';
+    if (!isCached) this.scans += 1;
+    return { body: { items: isCached && this.isCacheEmpty ? [] : selected(this.tasks, selection) } };
+  }
+
+  #label({ metadata }: Task, patch: Task): void {
+    Object.assign(metadata, { labels: { ...metadata.labels, ...patch.metadata.labels } });
   }
 
   async #create(sent: Task): Promise<FakeApiResponse> {

@@ -58,12 +58,9 @@ test('deleting and labelling hold only for the same uid', async () => {
   const kube = connect(settings);
   await kube.deleteTask(TASK);
   await kube.labelTask!(TASK, 'a/b', 'c');
-  await kube.labelTask!({ ...TASK, metadata: { ...TASK.metadata, labels: {} } }, 'a/b', 'c');
-  const same = { op: 'test', path: '/metadata/uid', value: 'u' };
   expect(requests.map(({ line, body }) => [line, body])).toEqual([
     [`DELETE ${TASKS}/one`, { preconditions: { uid: 'u' } }],
-    [`PATCH ${TASKS}/one`, [same, { op: 'add', path: '/metadata/labels', value: { 'a/b': 'c' } }]],
-    [`PATCH ${TASKS}/one`, [same, { op: 'add', path: '/metadata/labels/a~1b', value: 'c' }]],
+    [`PATCH ${TASKS}/one`, { metadata: { uid: 'u', labels: { 'a/b': 'c' } } }],
   ]);
 });
 
@@ -74,9 +71,10 @@ test.each([
   const { settings, requests } = await aCluster({
     tasks: [{ body: { items: [TASK, {}], metadata: { continue: 'next' } } }, { body: { items: [TASK] } }],
   });
-  expect(await connect(settings).tasks('shop', most, { labelSelector: 'a' })).toEqual(pages.map(() => TASK));
+  const selection = { labelSelector: 'a', resourceVersion: '0' } as const;
+  expect(await connect(settings).tasks('shop', most, selection)).toEqual(pages.map(() => TASK));
   expect(requests.map(({ query }) => query)).toEqual(
-    pages.map((page) => ({ limit: '500', labelSelector: 'a', continue: page })),
+    pages.map((page) => ({ limit: '500', ...(page ? { labelSelector: 'a', continue: page } : selection) })),
   );
 });
 

@@ -1,6 +1,13 @@
 /** The plugin's Kubernetes client, for Tasks, results and the genesis. Its errors are readable. */
 import { addAbortListener } from 'node:events';
-import { ApiException, AuthenticationV1Api, CoreV1Api, CustomObjectsApi } from '@kubernetes/client-node';
+import {
+  ApiException,
+  AuthenticationV1Api,
+  CoreV1Api,
+  CustomObjectsApi,
+  PatchStrategy,
+  setHeaderOptions,
+} from '@kubernetes/client-node';
 import type { z } from 'zod';
 import { GROUP, SUBMITTED_BY, VERSION, type Task } from '@scs/protocol/resources';
 import { parseAs } from '../files/yaml-file.ts';
@@ -32,10 +39,13 @@ export const MAX_TASKS = 10_000;
 const TASK_RESOURCE = { group: GROUP, version: VERSION, plural: 'tasks' };
 const FIELD_MANAGER = 'kubectl-symphony';
 const HTTP_CONFLICT = 409;
+const AS_MERGE_PATCH = setHeaderOptions('Content-Type', PatchStrategy.MergePatch);
 
 export interface TaskSelection {
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
+  /** Selects from the API server's cache, and reads nothing from etcd. The list may lag behind. */
+  readonly resourceVersion?: '0';
 }
 
 export interface KubeAccess {
@@ -125,32 +135,28 @@ const deleteTask = async (apis: Apis, { metadata }: Task): Promise<void> => {
 };
 
 const labelTask = async (apis: Apis, { metadata }: Task, key: string, value: string): Promise<void> => {
-  const { name, namespace = apis.defaultNamespace, uid, labels } = metadata;
-  // A JSON Pointer writes "/" as "~1" (RFC 6901).
-  const change = labels
-    ? { op: 'add', path: `/metadata/labels/${key.replace('/', '~1')}`, value }
-    : { op: 'add', path: '/metadata/labels', value: { [key]: value } };
-  const body = [{ op: 'test', path: '/metadata/uid', value: uid }, change];
+  const { name, namespace = apis.defaultNamespace, uid } = metadata;
+  // A uid can't be changed, so the patch fails on a later object of the same name.
+  const body = { metadata: { uid, labels: { [key]: value } } };
   const request = { ...TASK_RESOURCE, namespace, name, body, fieldManager: FIELD_MANAGER };
-  await sendOptional(apis, `task ${namespace}/${name}`, () => apis.objects.patchNamespacedCustomObject(request));
+  await sendOptional(apis, `task ${namespace}/${name}`, () =>
+    apis.objects.patchNamespacedCustomObject(request, AS_MERGE_PATCH),
+  );
 };
 
 const listTasks = async (
   { objects, send }: Apis,
   namespace: string,
   most: number,
-  selection: TaskSelection,
+  { resourceVersion, ...selectors }: TaskSelection,
 ): Promise<Task[]> => {
   const found: Task[] = [];
   let continueToken: string | undefined;
   do {
-    const paging =
-      continueToken === undefined ? { limit: LIST_PAGE_SIZE } : { limit: LIST_PAGE_SIZE, _continue: continueToken };
-    const page = tasksFrom(
-      await send(`the tasks of ${namespace}`, () =>
-        objects.listNamespacedCustomObject({ ...TASK_RESOURCE, namespace, ...selection, ...paging }),
-      ),
-    );
+    // The API server refuses a version beside a continue token.
+    const paging = continueToken ? { _continue: continueToken } : resourceVersion && { resourceVersion };
+    const request = { ...TASK_RESOURCE, namespace, ...selectors, ...paging, limit: LIST_PAGE_SIZE };
+    const page = tasksFrom(await send(`the tasks of ${namespace}`, () => objects.listNamespacedCustomObject(request)));
     found.push(...page.tasks);
     continueToken = page.next;
   } while (continueToken && found.length < most);

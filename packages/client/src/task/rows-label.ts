@@ -36,6 +36,11 @@ export const tasksInAny = async (kube: TaskAccess, selections: readonly TaskSele
   return [...byName.values()];
 };
 
+/** Labels only save time, and the user may lack the right to set them. */
+export const ignoreLabelFailure = (error: unknown): void => {
+  if (!(error instanceof ScsError) || error.code === 'Interrupted') throw error;
+};
+
 /** Sets some of the labels, if enough are due. */
 export const setRowsLabels = async (
   kube: TaskAccess,
@@ -50,7 +55,6 @@ export const setRowsLabels = async (
         due.splice(0, parallel).map(async ([task, value]) => kube.labelTask?.(task, ROWS_LABEL, value)),
       );
   } catch (error) {
-    // Labels only save time, and the user may lack the right to set them.
-    if (!(error instanceof ScsError) || error.code === 'Interrupted') throw error;
+    ignoreLabelFailure(error);
   }
 };

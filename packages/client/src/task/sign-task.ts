@@ -17,6 +17,7 @@ import {
   presentationAnnotation,
   unverifiedPresentation,
 } from './annotation.ts';
+import { answerLabelsOf, decodedReportPlan, isAnswerLabel } from './answer-labels.ts';
 import { ROWS_LABEL } from './rows-label.ts';
 import { keptHistograms, sealHistograms, type PlanHistograms } from './sealed-histograms.ts';
 import { asksAllVaults, asLongForm } from './short-form.ts';
@@ -173,11 +174,12 @@ const ownAnnotationsOf = ({ metadata }: Manifest, spec: TaskSpec, file: string):
   return own;
 };
 
-/** Drops ROWS_LABEL: an exported Task may have been given other SQL since it was labelled. */
-const ownLabelsOf = ({ metadata }: Manifest): Record<string, string> | undefined => {
-  if (!metadata.labels) return undefined;
-  const { [ROWS_LABEL]: _rows, ...own } = metadata.labels;
-  return own;
+/** Replaces the labels that follow from a plan: an exported Task may have been given other SQL since. */
+const labelsOf = ({ metadata }: Manifest, spec: TaskSpec): Record<string, string> | undefined => {
+  const own = Object.entries(metadata.labels ?? {}).filter(([key]) => key !== ROWS_LABEL && !isAnswerLabel(key));
+  const plan = spec.class === 'query' ? decodedReportPlan({ spec }) : undefined;
+  const labels = [...own, ...(plan ? answerLabelsOf(plan) : []).map((key) => [key, ''] as const)];
+  return labels.length > 0 ? Object.fromEntries(labels) : undefined;
 };
 
 /** Sets the quorum to the number that `quorum: all` stands for. */
@@ -247,7 +249,6 @@ interface Unsigned extends Pick<Draft, 'name' | 'namespace'> {
 const signCompleted = async (unsigned: Unsigned, completed: CompletedSpec, input: SigningInput): Promise<Task> => {
   const { manifest, actor, written, name, namespace } = unsigned;
   const { keys } = input;
-  const labels = ownLabelsOf(manifest);
   let { annotations } = unsigned;
   const presentation = presentationToSign(completed, manifest);
   const spec = asksAllVaults(manifest.spec) ? await withAllVaults(completed.spec, input) : completed.spec;
@@ -266,6 +267,7 @@ const signCompleted = async (unsigned: Unsigned, completed: CompletedSpec, input
     annotations = { ...annotations, ...completed.annotations, [PRESENTATION]: annotation };
     if (completed.notes?.length) annotations[NOTES] = notesAnnotation(signed, completed.notes, seed);
   }
+  const labels = labelsOf(manifest, signed);
   return {
     apiVersion: API_VERSION,
     kind: 'Task',

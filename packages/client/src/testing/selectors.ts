@@ -5,7 +5,8 @@ import type { TaskSelection } from '../kube/client.ts';
 const matches = (selector: string, values: Readonly<Record<string, string | undefined>>): boolean =>
   (selector.match(/[^,(]+(\(.*?\))?/g) ?? []).every((term) => {
     if (term.startsWith('!')) return values[term.slice(1)] === undefined;
-    const [, key, operator, wanted] = /^(.+?)(!=|=| in \()(.*?)\)?$/.exec(term)!;
+    const [, key, operator, wanted] = /^(.+?)(!=|=| in \()(.*?)\)?$/.exec(term) ?? [];
+    if (!operator) return values[term] !== undefined;
     return wanted!.split(',').includes(values[key!] ?? '') !== (operator === '!=');
   });
 

@@ -106,7 +106,8 @@ export const withKeys = (report: Report, found: KeysBySearch): Report => {
   return { ...report, statements };
 };
 
-const foundKeysOf = (plan: ReportPlan, statement: Statement): { search: string; keys: readonly string[] }[] =>
+/** The keys that a statement has as cells, each list with the key of its search. */
+export const foundKeysOf = (plan: ReportPlan, statement: Statement): { search: string; keys: readonly string[] }[] =>
   statement.dimensions
     .flatMap((dimension) => foundKeysIn(dimension) ?? [])
     .map(({ text, keys }) => ({ search: keyOfSearch(plan, statement, text), keys }));

@@ -20,6 +20,7 @@ export { checkAggregates, resolvedPlan, sentencesOf } from '../assemble/check-pl
 export {
   searchesOf,
   searchKeyOf,
+  foundKeysOf,
   searchStatement,
   withKeys,
   withKeysOf,

@@ -35,7 +35,7 @@ import {
 import { isWrong } from '../wrong-answers.ts';
 import { specOf, withOnly, type QuoteContext } from './quote-context.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
-import { hasFailed, labelTasks, listTasks, reportPlanOf } from './stored/listed-tasks.ts';
+import { hasFailed, labelAnswers, labelTasks, listTasks, lookUpTasks, reportPlanOf } from './stored/listed-tasks.ts';
 import { lastDaysAnnotation, laterPeriodWarning, readsSameColumns } from './stored/validity.ts';
 import { isSuppliedSince, storedWithGaps } from '../../result/unsupplied.ts';
 import { waitForResult, type Waiting } from './waiting.ts';
@@ -175,20 +175,14 @@ const openStored = async (
   }
 };
 
-/** Lists the submitter's earlier Tasks that have this question's terms, newest first. */
-const storedTasks = async (
-  connection: Connection,
-  quoteContext: QuoteContext,
-  report: Report | undefined,
-): Promise<StoredTask[]> => {
-  const { kube, catalogue, keys } = connection;
-  const submitter = await readPublicFile(keys);
-  const tasks = await listTasks(kube, submitter.address, report);
-  const tables = tablesOf(catalogue);
-  const isUsable = (task: Task): boolean =>
+const usableBy =
+  (submitter: PublicFile, quoteContext: QuoteContext) =>
+  (task: Task): boolean =>
     hasSameTerms(task, submitter, quoteContext) && !hasFailed(task) && !task.status?.result?.invalid;
-  await labelTasks(kube, tasks, isUsable);
-  return tasks.filter(isUsable).flatMap((task) => {
+
+const asStored = (tasks: readonly Task[], connection: Connection, quoteContext: QuoteContext): StoredTask[] => {
+  const tables = tablesOf(connection.catalogue);
+  return tasks.flatMap((task) => {
     const plan = reportPlanOf(task);
     const epsilon = parseEpsilon(task.spec.privacy.epsilon);
     if (!plan) return [];
@@ -197,6 +191,25 @@ const storedTasks = async (
       { plan, epsilon, isRunning: !task.status?.result, olderPresentation: () => olderPresentationOf(task), open },
     ];
   });
+};
+
+/** Lists the submitter's earlier Tasks that have this question's terms, newest first. */
+const storedTasks = async (connection: Connection, context: QuoteContext, report?: Report): Promise<StoredTask[]> => {
+  const { kube, keys } = connection;
+  const submitter = await readPublicFile(keys);
+  const tasks = await listTasks(kube, submitter.address, report);
+  const isUsable = usableBy(submitter, context);
+  const usable = tasks.filter(isUsable);
+  await labelTasks(kube, tasks, isUsable);
+  if (report) await labelAnswers(kube, usable, report);
+  return asStored(usable, connection, context);
+};
+
+const lookedUpTasks = async (connection: Connection, context: QuoteContext, report: Report): Promise<StoredTask[]> => {
+  const submitter = await readPublicFile(connection.keys);
+  const tasks = await lookUpTasks(connection.kube, submitter.address, report);
+  const usable = tasks.filter(usableBy(submitter, context));
+  return asStored(usable, connection, context).map((task) => ({ ...task, isLookedUp: true }));
 };
 
 interface Submission extends Omit<CompletedSpec, 'spec'> {
@@ -277,6 +290,7 @@ export const clusterRunner = (connection: Connection, quoteContext: QuoteContext
   return {
     isConcurrent: true,
     stored: (report) => storedTasks(connection, withOnly(quoteContext, report?.only), report),
+    lookUp: (report) => lookedUpTasks(connection, withOnly(quoteContext, report.only), report),
     run: async (request) => {
       const manifest = manifestOf(request, quoteContext, nameOf(request));
       const submission = { ...request, manifest, onCreate: () => connection.onCreate?.(request) };

@@ -59,12 +59,35 @@ const isFree = (preparation: Preparation): boolean => hasAllSumsStored(preparati
 
 const NOTHING_STORED = { stored: () => Promise.resolve([]) };
 
+/** The scan would meet these again, perhaps after another wait. */
+const ENDS_QUESTION: ReadonlySet<string> = new Set([
+  'Interrupted',
+  'ClusterUnreachable',
+  'ApprovalPending',
+  'NoResult',
+]);
+
+/** Undefined unless the lookup finds every answer. Only the scan decides to pay, or to refuse. */
+const prepareLookedUp = async (
+  { report, budgetRequest, setting }: Pick<Preparation, 'report' | 'budgetRequest' | 'setting'>,
+  { lookUp }: Pick<TaskRunner, 'lookUp'>,
+): Promise<Preparation | undefined> => {
+  if (!lookUp || budgetRequest.fresh) return undefined;
+  try {
+    const preparation = await prepare(report, budgetRequest, setting, { stored: (asked = report) => lookUp(asked) });
+    return isFree(preparation) ? preparation : undefined;
+  } catch (error) {
+    if (error instanceof ScsError && !ENDS_QUESTION.has(error.code)) return undefined;
+    throw error;
+  }
+};
+
 /** Prepares the newest plans that the context allows, unless an earlier planner's answer to the text is stored. */
 const prepareChosen = async (
   report: Report,
   options: QuoteRequest,
   context: QuoteContext,
-  runner: Pick<TaskRunner, 'stored'>,
+  runner: Pick<TaskRunner, 'stored' | 'lookUp'>,
 ): Promise<Preparation> => {
   const request = budgetRequestOf(options, context);
   const { joined } = context.terms;
@@ -74,6 +97,9 @@ const prepareChosen = async (
     ...(asksEachSite(report) && { sites: sitesIn(context) }),
   };
   const form = await choosePlan(formsOf(report), { fits: ({ planner }) => planner <= (context.planner ?? planner) });
+  const question = { report: form, budgetRequest: request, setting };
+  const lookedUp = await prepareLookedUp(question, runner);
+  if (lookedUp) return lookedUp;
   const listed = new Set<StoredTask>();
   const stored: TaskRunner['stored'] = async (asked) => {
     const tasks = await runner.stored(asked);
@@ -82,9 +108,7 @@ const prepareChosen = async (
   };
   const preparation = await prepare(form, request, setting, { stored });
   const found = request.fresh || isFree(preparation) ? undefined : await storedByText(preparation, [...listed]);
-  return found
-    ? { ...withoutSums({ report: form, budgetRequest: request, setting }), storedByText: found }
-    : preparation;
+  return found ? { ...withoutSums(question), storedByText: found } : preparation;
 };
 
 /**
@@ -95,7 +119,7 @@ export const quoteOf = async (
   options: QuoteRequest,
   quoteContext: QuoteContext,
   now: Date,
-  runner: Pick<TaskRunner, 'stored'> = NOTHING_STORED,
+  runner: Pick<TaskRunner, 'stored' | 'lookUp'> = NOTHING_STORED,
 ): Promise<ReportQuote> => {
   const preparation = await prepareChosen(report, options, quoteContext, runner);
   const requests = plannedRequests(preparation);

@@ -51,6 +51,8 @@ export interface StoredTask extends Pick<TaskRequest, 'plan' | 'epsilon'> {
   readonly isRunning?: boolean;
   /** Set if it only lends its histograms and sizes, and must not answer. */
   readonly onlyLends?: boolean;
+  /** Set if `lookUp` found it. The list then lacks the question's other periods, and its finer tables. */
+  readonly isLookedUp?: boolean;
   /** Gives its presentation, if an earlier release has signed it. */
   readonly olderPresentation?: () => Presentation | undefined;
   /**
@@ -68,6 +70,8 @@ export interface TaskRunner {
    * out those that can't help with the report. They have asked the same Vaults as the report does.
    */
   stored(report?: Report): Promise<readonly StoredTask[]>;
+  /** Like `stored`, but only Tasks that answer the report's own aggregates. It is quick, and may miss some. */
+  readonly lookUp?: (report: Report) => Promise<readonly StoredTask[]>;
   /** Submits the Task, waits for it and opens its result. Throws ScsError. */
   run(request: TaskRequest): Promise<ReleasedTask>;
 }

@@ -14,7 +14,7 @@ import { isMeasured, isOfPlainSums, type PrivateAggregate, type Report } from '@
 import { BOUND_SEARCH, DEFAULT_LIMIT, PACING, TARGET_ERROR } from '@scs/statistics/tuning';
 import { unitNoise } from '../bounds/sum-bound.ts';
 import { earlierResultsIn } from '../stored/earlier-results.ts';
-import { aggregateKeys, storedAnswer, type History, type ReleasedAnswer } from '../stored/reuse.ts';
+import { aggregateKeys, isLookedUp, storedAnswer, type History, type ReleasedAnswer } from '../stored/reuse.ts';
 import {
   errorAt,
   expectedSizes,
@@ -97,7 +97,9 @@ const meetsTarget = async (
 ): Promise<boolean> => {
   const { aggregate } = limit;
   const newestIndex = tasks.findIndex(({ plan }) => aggregateKeys(plan).includes(aggregate.key));
-  const pricedBy = await earlierResultsIn({ report, tasks: tasks.slice(newestIndex + 1) }, [limit]);
+  const older = { report, tasks: tasks.slice(newestIndex + 1) };
+  // A lookup lacks the earlier results, so it accepts only an answer that meets the target by its own size.
+  const pricedBy = isLookedUp({ report, tasks }) ? undefined : await earlierResultsIn(older, [limit]);
   const tolerance = isRequired ? TARGET_ERROR.stored.required : TARGET_ERROR.stored.byDefault;
   const storedError = worstError(aggregate, storedErrors(aggregate, newest, pricedBy), newest);
   return storedError !== undefined && storedError <= error * tolerance;
@@ -124,7 +126,9 @@ export const storedForTarget = async (
   const isPriced = pricedAmong(history.report, target).has(aggregate.key);
   if (!isPriced) return pacing && newest ? newest : asAccurateAs(limit);
   if (newest && (await meetsTarget(newest, history, limit, target))) return newest;
-  return isRequired ? undefined : asAccurateAs(limit);
+  const atLimit = isRequired ? undefined : await asAccurateAs(limit);
+  // Earlier results may yet show that the newest answer meets the target.
+  return isLookedUp(history) && atLimit !== newest ? undefined : atLimit;
 };
 
 /** The aggregate's rho whose share for the first Task gives each of so many sums `LEAST_HISTOGRAM`. */

@@ -31,7 +31,7 @@ import {
 import { estimatesIn, shownCells } from '../budget/expected-error.ts';
 import { cellMembers, type Tabulation } from './cell-mapping.ts';
 import { storedTables } from './earlier-results.ts';
-import type { History, ReleasedAnswer } from './reuse.ts';
+import { isLookedUp, type History, type ReleasedAnswer } from './reuse.ts';
 
 /** The half width that intervals may have: in the unit of each sum, or as a share of its cells. */
 type Accuracy = { readonly within: number } | { readonly error: number };
@@ -152,10 +152,12 @@ const isAccurate = (wanted: PrivateAggregate, answer: ReleasedAnswer, accuracy: 
 
 /** The answer from the newest stored table that gives it accurately enough. */
 export const derivedAnswer = async (
-  { report, tasks }: History,
+  history: History,
   wanted: PrivateAggregate,
   accuracy: Accuracy,
 ): Promise<ReleasedAnswer | undefined> => {
+  const { report, tasks } = history;
+  if (isLookedUp(history)) return undefined;
   if (wanted.isJoined || wanted.clipped || !wanted.block.measures.every(isOfPlainSums)) return undefined;
   for (const { plan, statement, open } of storedTables(tasks)) {
     if (!report.tables.some(({ name }) => tablesIn(plan).includes(name))) continue;

@@ -8,7 +8,7 @@ import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
 import { ScsError } from '../../../errors.ts';
 import type { TaskSelection } from '../../../kube/client.ts';
 import { selected } from '../../../testing/selectors.ts';
-import { labelTasks, listTasks } from './listed-tasks.ts';
+import { labelAnswers, labelTasks, listTasks, lookUpTasks } from './listed-tasks.ts';
 
 const [postgres, catalogue] = [await loadPostgres(), aSqlCatalogue()];
 const reportOn = (where: string) =>
@@ -34,7 +34,7 @@ const aNamespace = (years: number) => {
     namespace: 'roastery',
     tasks: async (_of: string, _most?: number, selection?: TaskSelection) => selected(tasks, selection),
     labelTask: async ({ metadata }: Task, key: string, value: string) =>
-      void Object.assign(metadata, { labels: { [key]: value } }),
+      void Object.assign(metadata, { labels: { ...metadata.labels, [key]: value } }),
   };
   const ask = async (where: string): Promise<string[]> => {
     const listed = await listTasks(kube, tasks[0]!.spec.submitter, reportOn(where));
@@ -48,12 +48,12 @@ test('once they have labels, a question lists the answer for its own period and 
   const { ask, tasks } = aNamespace(22);
   Object.assign(tasks[21]!, { status: undefined });
   Object.assign(tasks[20]!.status!, { state: 'rejected' });
-  expect(await ask(january(2003))).toHaveLength(22);
   // The Task of 2022 still runs, and that of 2021 has failed.
+  expect(await ask(january(2003))).toHaveLength(21);
   expect(await ask(january(2003))).toEqual(['2022', '2020', '2019', '2018', '2003']);
   expect(await ask(january(2030))).toEqual(['2022', '2020', '2019', '2018']);
   expect(await ask(january(2003, 'National'))).toEqual(['2022']);
-  expect(await ask(Array.from({ length: 11 }, (_, i) => `quantity <> ${i}`).join(' AND '))).toHaveLength(22);
+  expect(await ask(Array.from({ length: 11 }, (_, i) => `quantity <> ${i}`).join(' AND '))).toHaveLength(21);
 });
 
 test.each([
@@ -64,4 +64,18 @@ test.each([
   if (!mayLabel) kube.labelTask = () => Promise.reject(new ScsError('Forbidden', 'No.'));
   await ask(january(2003));
   expect(await ask(january(2003))).toHaveLength(years);
+});
+
+test.each([
+  ['2002', ['2003']],
+  ['2003', []],
+])('if the answer of %s refuses its label, no older one gets it', async (refusing, found) => {
+  const { tasks, kube } = aNamespace(3);
+  const { spec } = tasks[0]!;
+  for (const task of tasks) Object.assign(task, { spec });
+  const labelTask: typeof kube.labelTask = (task, ...label) =>
+    task.metadata.name === refusing ? Promise.reject(new ScsError('Refused', 'No.')) : kube.labelTask(task, ...label);
+  const report = reportOn(january(2001));
+  await labelAnswers({ ...kube, labelTask }, tasks.toReversed(), report);
+  expect((await lookUpTasks(kube, spec.submitter, report)).map(({ metadata }) => metadata.name)).toEqual(found);
 });

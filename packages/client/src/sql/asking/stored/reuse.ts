@@ -53,6 +53,9 @@ export interface History {
   readonly tasks: readonly StoredTask[];
 }
 
+/** A choice that depends on other questions' results must then be left to the scan. */
+export const isLookedUp = ({ tasks }: History): boolean => tasks.some((task) => task.isLookedUp);
+
 /** Memoizes `read` for each source, because every aggregate looks through all stored Tasks. */
 export const readOnce = <Source extends object, Value>(read: (source: Source) => Value): typeof read => {
   const known = new WeakMap<Source, Value>();
