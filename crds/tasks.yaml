@@ -1368,7 +1368,7 @@ spec:
                   maximum: 86400
                   format: int64
                 ttlSecondsAfterFinished:
-                  description: How long the object stays after its end; for ever if absent (T7).
+                  description: How long the object stays after its end; for ever if absent (T7). With a schedule, how long past runs stay.
                   type: integer
                   minimum: 0
                   maximum: 31536000
@@ -1491,8 +1491,6 @@ spec:
                 - rule: has(oldSelf.authorization) || has(oldSelf.round) || !has(self.authorization) && !has(self.round)
                   message: "an edit adds no signature: give the signed Task another name"
                   reason: FieldValueForbidden
-                - rule: "!has(self.schedule) || !has(self.ttlSecondsAfterFinished)"
-                  message: "a Task with spec.schedule never finishes: remove spec.ttlSecondsAfterFinished"
                 - rule: has(self.schedule) || !has(self.timeZone)
                   message: spec.timeZone goes with spec.schedule
                 - rule: "self.?class.orValue(has(self.audience) ? 'compute' : has(self.fit) ? 'train' : 'query') != 'query' ||

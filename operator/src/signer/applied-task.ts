@@ -24,6 +24,8 @@ const withoutTiming = ({ spec }: AppliedTask): AppliedTask['spec'] => ({
   ...spec,
   schedule: undefined,
   timeZone: undefined,
+  // Setting a lifetime for past runs must not pay for a new one.
+  ...(spec['schedule'] !== undefined && { ttlSecondsAfterFinished: undefined }),
 });
 
 /** The id leaves out all that changes no answer. `maxFee` goes last, because it may decide the default quorum. */
@@ -43,6 +45,10 @@ export const timingOf = ({ spec }: AppliedTask): { schedule: string | undefined;
   schedule: textOf(spec['schedule']),
   timeZone: textOf(spec['timeZone']),
 });
+
+/** The lifetime of the Task, or with a schedule that of its past runs. */
+export const ttlMsOf = ({ spec: { ttlSecondsAfterFinished: seconds } }: AppliedTask): number =>
+  typeof seconds === 'number' ? seconds * 1000 : Infinity;
 
 /** An obstacle that passes by itself. Any other ScsError stalls the Task. */
 export class Delay extends ScsError {}

@@ -118,8 +118,6 @@ const Step = Spending.extend({
   today: z.string().optional(),
   /** The last run's answering Task, if all steps of this run are planned with its histograms and sizes. */
   lender: z.object({ name: z.string(), signature: z.string() }).optional(),
-  /** A past run's answering Task stays readable until then. */
-  keptUntilMs: z.number().optional(),
   answer: RecordedAnswer.optional(),
   failure: Failure.optional(),
 });

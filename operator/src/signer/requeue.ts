@@ -1,7 +1,7 @@
 /** Decides when a Task is reconciled next, or that its time to live is over. */
 import type { TaskStatus } from '@scs/protocol/resources';
 import { isTerminal } from '@scs/protocol/rules';
-import type { AppliedTask } from './applied-task.ts';
+import { ttlMsOf, type AppliedTask } from './applied-task.ts';
 import { isFinished } from './finished-tasks.ts';
 import type { Progress } from './progress.ts';
 
@@ -22,15 +22,14 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /**
  * When the Task is to be deleted, or Infinity. The TTL counts from the answer or the rejection, and
- * waits for the signed Task to end.
+ * waits for the signed Task to end. A schedule never finishes.
  */
-const expiryMs = ({ spec }: AppliedTask, { state, conditions }: TaskStatus): number => {
-  const ttlSeconds = spec['ttlSecondsAfterFinished'];
-  if (typeof ttlSeconds !== 'number' || !state || !isTerminal(state)) return Infinity;
+const expiryMs = (task: AppliedTask, { state, conditions }: TaskStatus): number => {
+  if (task.spec['schedule'] !== undefined || !state || !isTerminal(state)) return Infinity;
   const finalType = state === 'completed' ? 'Ready' : 'Stalled';
   const finalCondition = conditions?.find(({ type, status }) => type === finalType && status === 'True');
   if (!finalCondition) return Infinity;
-  return Date.parse(finalCondition.lastTransitionTime) + ttlSeconds * 1000;
+  return Date.parse(finalCondition.lastTransitionTime) + ttlMsOf(task);
 };
 
 export type RequeueDecision =

@@ -5,10 +5,6 @@ import { ledgerAfter } from './spending/ledger.ts';
 
 /** A record must fit into a Secret. Older steps are forgotten, and their Tasks stay. */
 const MAX_SUPERSEDED = 200;
-/** This covers a quarter of daily runs, and a year of weekly ones. */
-const MAX_PAST_RUNS = 100;
-/** A run of GROUP BY vault has a result for each Vault. */
-const MAX_PAST_RESULTS = 500;
 
 /** A new period does not go on from keys, bounds or an answer that are older than this. */
 export const STALE_RUN_MS = 3_600_000;
@@ -67,14 +63,10 @@ const forPruning = (step: Step): Step => ({
 const superseding = (record: QuestionRecord, steps: readonly Step[]): QuestionRecord => {
   const all = [...(record.superseded ?? []), ...steps];
   const good = all.findLast(({ answer, failure }) => answer && !failure);
-  const kept = all.filter(({ keptUntilMs }) => keptUntilMs !== undefined);
-  const lastDropped = kept.filter(({ answers }) => answers).at(-MAX_PAST_RUNS - 1);
-  const pastRuns = kept.slice(lastDropped ? kept.indexOf(lastDropped) + 1 : 0).slice(-MAX_PAST_RESULTS);
-  const others = all.filter((step) => step !== good && !pastRuns.includes(step)).slice(-MAX_SUPERSEDED);
+  const others = all.filter((step) => step !== good).slice(-MAX_SUPERSEDED);
   const superseded = all.flatMap((step) => {
     if (step === good) return [step];
-    if (pastRuns.includes(step)) return [forPruning(step)];
-    return others.includes(step) ? [{ ...forPruning(step), keptUntilMs: undefined }] : [];
+    return others.includes(step) ? [forPruning(step)] : [];
   });
   const { failure } = record.steps.at(-1)!;
   const failingSinceMs = failure?.isFree ? (record.failingSinceMs ?? failure.atMs) : undefined;
@@ -96,18 +88,11 @@ export const forRetry = (record: QuestionRecord): QuestionRecord => {
   return { ...superseding(record, others), steps: record.steps.slice(0, -1), ...(retried.length > 0 && { retried }) };
 };
 
-/** Supersedes the present run. Its result is kept until the renewal, even if it gave no answer for the Secret. */
-export const forNextPeriod = (record: QuestionRecord, nowMs: number): QuestionRecord => {
-  const last = record.steps.at(-1)!;
-  const hasResult = last.answers && !last.failure && last.unsent === undefined;
-  const results = hasResult ? [last, ...(last.parts?.earlier ?? [])].map(({ name }) => name) : [];
-  const kept = (step: Step): Step =>
-    results.includes(step.name) ? { ...step, keptUntilMs: last.budget?.renewsAtMs } : step;
-  return {
-    ...superseding(record, [...(record.retried ?? []), ...record.steps.map(kept)]),
-    steps: [],
-    ledger: ledgerAfter(record, nowMs),
-    // A change that a fast clock dated would otherwise come back, and skip a run.
-    rescheduled: undefined,
-  };
-};
+/** Supersedes the present run. */
+export const forNextPeriod = (record: QuestionRecord, nowMs: number): QuestionRecord => ({
+  ...superseding(record, [...(record.retried ?? []), ...record.steps]),
+  steps: [],
+  ledger: ledgerAfter(record, nowMs),
+  // A change that a fast clock dated would otherwise come back, and skip a run.
+  rescheduled: undefined,
+});

@@ -407,4 +407,14 @@ describe('the next reconcile', () => {
     expect([await signer.reconcile(), signer.writes]).toEqual([{}, writes]);
     expect(signer.cluster.writes.at(-1)?.options).toEqual({ uid });
   });
+
+  test("leaves an earlier edit's step at its TTL, if that is not settled", async () => {
+    const signer = new TestSigner();
+    await reach(PROVISIONAL, { sql: 'SELECT 1' })(signer);
+    const unsettled = [...signer.masters.tasks.keys()];
+    signer.masters.firstStatus = COMPLETED;
+    await signer.ask({ ttlSecondsAfterFinished: 60 });
+    await signer.after(60_000);
+    expect([signer.task(), [...signer.masters.tasks.keys()]]).toEqual([undefined, unsettled]);
+  });
 });

@@ -11,13 +11,11 @@ import type { SignerContext } from './context.ts';
 import { decideDeleted, decideRecord, decideRun, decideSecret, type SecretAction } from './decide.ts';
 import { gather, gatherDeleted, recordAmong, type Observed } from './gather.ts';
 import { PLANNING, progressOfError, type Progress } from './progress.ts';
-import { prune } from './pruning.ts';
-import type { QuestionRecord } from './records.ts';
+import { deleteSteps, prune } from './pruning.ts';
 import { decideRequeue } from './requeue.ts';
 import { shareStatus } from './schedule/review.ts';
 import { NotItsTurn } from './spending/turns.ts';
 import { accountOf, statusOf, type Account } from './status.ts';
-import { allSteps } from './steps.ts';
 
 /** Cleans up after the deleted Tasks of this name. A question that `task` asks again goes on. */
 const reconcileDeleted = async (context: SignerContext, name: string, task?: AppliedTask): Promise<void> => {
@@ -114,13 +112,6 @@ const updateStatus = async (
   return status;
 };
 
-const deleteSteps = async ({ masters }: SignerContext, own: readonly QuestionRecord[]): Promise<void> => {
-  for (const step of own.flatMap(allSteps)) {
-    const signed = await masters.find(step);
-    if (signed) await masters.delete(signed);
-  }
-};
-
 const reconcile = async (context: SignerContext, name: string, task: AppliedTask | undefined): Promise<Requeue> => {
   context.finished.delete(name);
   if (!task) {
@@ -138,7 +129,7 @@ const reconcile = async (context: SignerContext, name: string, task: AppliedTask
   const status = await updateStatus(context, task, outcome);
   const own = (await context.records.all()).filter(({ taskUid }) => taskUid === task.metadata.uid);
   for (const record of progress.isRunning ? [] : own)
-    await prune(context, record).catch((error: unknown) =>
+    await prune(context, task, record).catch((error: unknown) =>
       context.logger.warn({ task: name, code: errorCode(error) }, 'superseded runs could not be pruned'),
     );
   const lastSignedMs = Math.max(...own.map(({ steps }) => steps.at(-1)?.signedAtMs ?? 0));

@@ -173,7 +173,9 @@ export const TaskSpec = TaskTerms.extend({
     .min(0)
     .max(31_536_000)
     .optional()
-    .describe('How long the object stays after its end; for ever if absent (T7).'),
+    .describe(
+      'How long the object stays after its end; for ever if absent (T7). With a schedule, how long past runs stay.',
+    ),
   module: ModuleCode.optional().describe("The program's WebAssembly code in base64. The actor signs its digest."),
   round: TrainingRound.optional().describe(
     'Which round of a training this Task is. The masters create such Tasks (I1).',

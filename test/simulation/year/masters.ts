@@ -20,7 +20,7 @@ import { desiredNames, desiredObject } from '@scs/operator/internal/master/proje
 import { TaskReconciler } from '@scs/operator/internal/master/projection/task-reconciler.ts';
 import { parseTaskObject, type TaskObject } from '@scs/operator/internal/master/task-objects.ts';
 
-/** The plugin's JSON Patch tests the uid. It then sets either one label or all of them. */
+/** The plugin labels a Task by a merge patch. */
 type LabelPatch = { readonly metadata: { readonly labels: Record<string, string> } };
 
 export class YearMasters extends WorldMasters {

@@ -148,7 +148,7 @@ describe('a failed step', () => {
 });
 
 describe('a schedule', () => {
-  test('asks once in a period of UTC, makes up none, and keeps its runs until the renewal', async () => {
+  test('asks once in a period of UTC, makes up none, and keeps its runs', async () => {
     vi.stubEnv('TZ', 'Asia/Tokyo');
     const signer = aSigner();
     const { masters } = signer;
@@ -164,7 +164,7 @@ describe('a schedule', () => {
     await signer.reconcile();
     expect([await signer.ask(WEEKLY), masters.paid.size]).toEqual([READY, 3]);
     await signer.after(365 * DAY_MS);
-    expect([...masters.tasks.keys()]).toEqual([source(signer)]);
+    expect([masters.paid.size, masters.tasks.size]).toEqual([4, 4]);
   });
 
   describe('whose run begins a minute before its next time', () => {
@@ -209,11 +209,62 @@ describe('a schedule', () => {
     });
   });
 
-  test('keeps a hundred past runs', async () => {
+  test('keeps every Task that was paid for, and no record of it', async () => {
     const signer = aSigner();
-    await signer.ask({ ...SHORT, schedule: '@hourly' });
-    for (let hour = 0; hour < 103; hour++) await signer.after(HOUR_MS);
-    expect([...signer.masters.tasks.keys()]).toEqual([...signer.masters.paid.values()].slice(-101));
+    const { masters } = signer;
+    await signer.ask({ ...WEEKLY, ...SUM });
+    for (const isFree of [false, true]) {
+      masters.firstStatus = RUNNING;
+      await signer.after(7 * DAY_MS);
+      masters.fail({ ...OUTAGE, isFree });
+      await signer.reconcile();
+    }
+    const free = masters.admitted.at(-1)!.step.name;
+    masters.firstStatus = COMPLETED;
+    for (let month = 0; month < 14; month++) await signer.after(31 * DAY_MS);
+    expect([...masters.tasks.keys()]).toEqual([...masters.paid.values()].filter((name) => name !== free));
+    expect(await signer.context.records.all()).toMatchObject([{ superseded: [] }]);
+  });
+
+  describe('with a lifetime', () => {
+    const lasting = (days: number) => ({ ...WEEKLY, ttlSecondsAfterFinished: (days * DAY_MS) / 1000 });
+
+    test.each([
+      [0, 1],
+      [20, 3],
+      [365, 6],
+    ])('of %i days keeps %i of six runs, and itself', async (days, kept) => {
+      const signer = aSigner();
+      const { masters } = signer;
+      await signer.ask(WEEKLY);
+      for (let week = 0; week < 4; week++) await signer.after(7 * DAY_MS);
+      expect([await signer.ask(lasting(days)), masters.paid.size]).toEqual([READY, 5]);
+      expect(await signer.after(7 * DAY_MS)).toBe(READY);
+      expect([...masters.tasks.keys()]).toEqual([...masters.paid.values()].slice(-kept));
+    });
+
+    test('keeps a run until it is settled, whatever one master shows', async () => {
+      const signer = aSigner(PROVISIONAL);
+      const { masters } = signer;
+      await signer.ask(lasting(0));
+      const first = source(signer)!;
+      masters.firstStatus = COMPLETED;
+      masters.lies.set(first, COMPLETED);
+      for (let week = 0; week < 3; week++) await signer.after(7 * DAY_MS);
+      expect([...masters.tasks.keys()]).toEqual([first, source(signer)]);
+      masters.show(COMPLETED);
+      await signer.after(7 * DAY_MS);
+      expect([...masters.tasks.keys()]).toEqual([source(signer)]);
+    });
+
+    test('keeps the last good answer until the next is final', async () => {
+      const signer = aSigner();
+      await signer.ask({ ...lasting(0), ...SUM });
+      const first = source(signer);
+      signer.masters.firstStatus = PROVISIONAL;
+      await signer.after(7 * DAY_MS);
+      expect([...signer.masters.tasks.keys()]).toEqual([first, expect.stringMatching(/2-bounds$/), source(signer)]);
+    });
   });
 
   test.each(['AnswerUnprintable', 'ResultUnverified', 'NoResult'] as const)(

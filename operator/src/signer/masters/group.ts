@@ -48,24 +48,27 @@ export const openGroup = async (config: GroupConfig, clock: Clock, signal: Abort
   return { settings, kube: connect(settings), genesis: await loadGenesis(genesisFile), resultKey, clock, inherited };
 };
 
+/** Identifies a signed Task. */
+export type SignedName = Pick<Step, 'name' | 'signature'>;
+
 /** The plugin's command for a signed Task. */
-export const commandFor = ({ kube }: GroupClient, verb: string, { name }: Step): string =>
+export const commandFor = ({ kube }: GroupClient, verb: string, { name }: SignedName): string =>
   `kubectl symphony ${verb} task/${name} -n ${kube.namespace}`;
 
 export const hasFailed = ({ status }: Task): boolean =>
   status?.state === 'rejected' || status?.state === 'timed_out' || status?.result?.invalid === true;
 
-export const signedTaskGone = ({ name }: Step): ScsError =>
+export const signedTaskGone = ({ name }: SignedName): ScsError =>
   new ScsError(
     'SignedTaskGone',
     `This question was asked as task/${name}, which was cancelled or deleted. It may have been paid for. ${ASK_AGAIN}`,
   );
 
-const isOf = (step: Step, { metadata, spec }: Task): boolean =>
+const isOf = (step: SignedName, { metadata, spec }: Task): boolean =>
   metadata.name === step.name && spec.authorization?.signature === step.signature;
 
 /** Returns undefined if the step's Task is missing, or if another Task has its name. */
-export const findSigned = async ({ kube }: GroupClient, step: Step): Promise<Task | undefined> => {
+export const findSigned = async ({ kube }: GroupClient, step: SignedName): Promise<Task | undefined> => {
   const task = await kube.task(step.name).catch(ignoring('NotFound', 'TaskMalformed', 'TaskUnsigned'));
   return task && isOf(step, task) ? task : undefined;
 };
@@ -91,7 +94,7 @@ const PROOF_READINGS = 3;
 const REREAD_MS = 500;
 
 /** Returns the step's result after the checks of `verify`. Throws ScsError. */
-export const verifiedProof = async (group: GroupClient, step: Step): Promise<TaskProof> => {
+export const verifiedProof = async (group: GroupClient, step: SignedName): Promise<TaskProof> => {
   const { kube, settings, clock } = group;
   for (let reading = 1; ; reading += 1) {
     const proof = await readProof(kube, step.name, settings.signal).catch(async (error: unknown) => {

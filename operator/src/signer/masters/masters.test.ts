@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { forbidden, notFound } from '@scs/client/testing/api-server.ts';
 import type { SettleOptions } from '@scs/client/testing/settled-task.ts';
-import { failureOf } from '@scs/client/testing/stubs.ts';
+import { failureOf, stub } from '@scs/client/testing/stubs.ts';
 import { DAY_MS } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';
 import { vaultNames } from '@scs/protocol/testing/genesis.ts';
@@ -72,6 +72,13 @@ describe('signing', () => {
     change?.(served);
     expect(await failureOf(sign)).toMatch(failure);
   });
+});
+
+test("another Task with the question's label is none of its runs", async () => {
+  const { served, masters, sign } = await setUp();
+  const run = await served.complete(await sign());
+  served.objects.put({ ...run, metadata: { ...run.metadata, name: 'foreign' } });
+  expect(await masters.runs(stub({ id: ID }))).toMatchObject([{ metadata: { name: NAME } }]);
 });
 
 describe('sending', () => {

@@ -9,8 +9,8 @@ import type { Budget, Failure, QuestionRecord, Step } from '../records.ts';
 import { answerOf, type Answer } from './answer.ts';
 import { readBudget } from './budget.ts';
 import { certifiedCancellation, certifiedFailure, isFinal, recordsOf } from './certified.ts';
-import { findSigned, hasFailed, send, verifiedProof, type GroupClient } from './group.ts';
-import { nextStep, quoteOf, type RunQuote } from './next-step.ts';
+import { findSigned, hasFailed, send, verifiedProof, type GroupClient, type SignedName } from './group.ts';
+import { listRuns, nextStep, quoteOf, type RunQuote } from './next-step.ts';
 import { holdersOf } from './parts.ts';
 
 export interface VerifiedAnswer {
@@ -37,14 +37,16 @@ export interface Masters {
   send(step: Step, json: string): Promise<string | undefined>;
   /** Returns the step's Task. Its status is the word of a single master. */
   find(step: Step): Promise<Task | undefined>;
+  /** Lists the signed Tasks of all the question's runs. The newest may be missing. */
+  runs(record: QuestionRecord): Promise<readonly Task[]>;
   /** Returns the Task's failure, if that is certified. */
   failure(signed: Task, firstUid?: string): Promise<Failure | undefined>;
   /** Returns the failure of a step whose Task is gone, if its cancellation is certified. */
-  cancellation(step: Pick<Step, 'name' | 'signature'>): Promise<Failure | undefined>;
+  cancellation(step: SignedName): Promise<Failure | undefined>;
   /** Verifies the step's result, and opens it. */
   answer(step: Step): Promise<VerifiedAnswer>;
-  /** Whether it is certified that the step's result can no longer change. */
-  isFinal(step: Step): Promise<boolean>;
+  /** Whether it is certified that this Task's result can no longer change. */
+  isFinal(step: SignedName): Promise<boolean>;
   /** The masters cancel a Task that is deleted while it runs. */
   delete(signed: Task): Promise<void>;
 }
@@ -102,9 +104,10 @@ export const mastersOf = (group: GroupClient): Masters => ({
   sign: (task, record) => nextStep(group, task, record),
   send: (step, json) => send(group, step, json),
   find: (step) => findWorst(group, step),
+  runs: (record) => listRuns(group, record),
   failure: (signed, firstUid) => certifiedFailure(group, signed, firstUid),
   cancellation: (step) => certifiedCancellation(group, step),
   answer: (step) => verifiedAnswer(group, step),
-  isFinal: async (step) => areFinal(group, await proofsOf(group, step)),
+  isFinal: async (step) => isFinal(group, await verifiedProof(group, step)),
   delete: (signed) => group.kube.deleteTask(signed),
 });

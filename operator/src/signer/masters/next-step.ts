@@ -48,6 +48,13 @@ const signedName = ({ name, id, attempt }: QuestionRecord): string => {
   return `${shortName}-${id.slice(0, KEPT_ID_LENGTH)}${suffix}`;
 };
 
+/** Anybody who may patch a Task can give it the label. Its name is signed, and so shows whose it is. */
+export const listRuns = async ({ kube }: GroupClient, { id }: QuestionRecord): Promise<Task[]> => {
+  const selection = { labelSelector: `${QUESTION_LABEL}=${id}`, resourceVersion: '0' } as const;
+  const labelled = await kube.tasks(kube.namespace, Infinity, selection);
+  return labelled.filter(({ metadata, spec }) => !spec.round && metadata.name.includes(id.slice(0, KEPT_ID_LENGTH)));
+};
+
 const planChanged = (): ScsError => new ScsError('PlanChanged', `${PLAN_CHANGED} ${ASK_AGAIN}`);
 
 const groupUnseen = (what: string): Delay =>
@@ -143,7 +150,8 @@ const stepOf = (
   const whole = isSplit ? [{ maxFee: formatSym(feeOf(all)), epsilon: epsilonOf(all) }] : all;
   if (!fitsWithin(whole, question)) throw planChanged();
   const parts = answers && quote ? partsBefore(task, question, proofs, quote) : undefined;
-  const metadata = { ...task.metadata, labels: { [QUESTION_LABEL]: question.id, [RUN_OF_LABEL]: question.name } };
+  const labels = { ...task.metadata.labels, [QUESTION_LABEL]: question.id, [RUN_OF_LABEL]: question.name };
+  const metadata = { ...task.metadata, labels };
   const { signature } = task.spec.authorization!;
   return {
     ...cost,

@@ -146,6 +146,16 @@ export class FakeMasters implements Masters {
     return task && aSignedTask(name, this.lies.get(name) ?? task.status);
   }
 
+  async runs({ id }: QuestionRecord): Promise<Task[]> {
+    this.onRequest('runs');
+    return this.admitted.flatMap(({ step: { name, signedAtMs } }) => {
+      const task = name.includes(`-${id.slice(0, 4)}-`) && this.tasks.get(name);
+      if (!task) return [];
+      const metadata = { ...task.metadata, creationTimestamp: new Date(signedAtMs).toISOString() };
+      return { ...aSignedTask(name, this.lies.get(name) ?? task.status), metadata };
+    });
+  }
+
   async failure({ metadata: { name } }: Task): Promise<Failure | undefined> {
     const failure = this.lies.has(name) ? undefined : this.certified.get(name);
     return failure && { ...failure, atMs: this.#clock.now() };
@@ -167,7 +177,7 @@ export class FakeMasters implements Masters {
     return { signed, answer, isFinal, coverage: this.coverage, microRho: step.microRho, budget: this.budget() };
   }
 
-  async isFinal({ name }: Step): Promise<boolean> {
+  async isFinal({ name }: Pick<Step, 'name'>): Promise<boolean> {
     return this.tasks.get(name)?.status?.state === 'completed';
   }
 

@@ -97,7 +97,7 @@ export class History {
     for (const { step, task } of masters.admitted) {
       const state = !masters.tasks.has(step.name) && before.get(step.name)?.status?.state;
       if (!state || signer.task(name)?.metadata.uid !== task.metadata.uid) continue;
-      assert.include(['completed', 'rejected'], state, 'only final runs are pruned');
+      assert.isTrue(masters.certified.get(step.name)?.isFree, 'only free tries are pruned');
       assert.notStrictEqual(this.#runsOf(task).at(-1)?.step, step, 'the last run stays');
     }
   }

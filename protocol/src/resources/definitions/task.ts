@@ -168,10 +168,6 @@ export const Task: Definition = {
     '': [nameAtMost(63), editNeedsNewSigner],
     spec: [
       ...editRules,
-      {
-        rule: '!has(self.schedule) || !has(self.ttlSecondsAfterFinished)',
-        message: 'a Task with spec.schedule never finishes: remove spec.ttlSecondsAfterFinished',
-      },
       { rule: 'has(self.schedule) || !has(self.timeZone)', message: 'spec.timeZone goes with spec.schedule' },
       {
         rule: `${CLASS} != 'query' || has(self.query) || has(self.sql)`,
