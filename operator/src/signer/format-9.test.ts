@@ -95,9 +95,10 @@ test.each(['rejected', 'gave-up'])('the Task %s is tried again after the edit th
 test('running schedules get their shares, and say if they do not last', async () => {
   const { signer } = await takeOver(CLUSTER);
   for (const name of ['weekly', 'daily']) await signer.reconcile(name);
-  // Other questions have left 80 %, whose half pays 53 runs. Runs of 2 % take the other half in 25 days.
+  // Other questions have left 80 %, whose half pays 53 runs.
   expect(signer.task('weekly')?.status?.share).toMatchObject({ perRun: '0.753%' });
-  expect(signer.task('daily')?.status?.share).toMatchObject({ perRun: '2%', endsAt: '2027-01-27T02:00:00Z' });
+  // For the other usage, a begun question holds 10 %. Half of the rest pays 22 runs of 2 %.
+  expect(signer.task('daily')?.status?.share).toMatchObject({ perRun: '2%', endsAt: '2027-01-25T02:00:00Z' });
 });
 
 test('the rollback of an edit brings back the earlier answer for free', async () => {
