@@ -161,6 +161,9 @@ topics:
       WaitingForGroup:
         cause: The masters' cluster shows the signer no catalogue, or no Vault for the Task.
         fix: Check that the masters and the Vaults run, and that the signer's user may read Domains.
+      Computing:
+        cause: The statement's own computing takes more than five seconds. The signer serves other Tasks meanwhile.
+        fix: Wait. It ends with the next step, or with [ComputeLimitExceeded](#computelimitexceeded).
       PlanChanged:
         cause: Tasks have found the question's keys or bounds, and planning it now gives other Tasks or other prices.
         fix: Edit the question, as by a comment in its SQL, or use a new name.
@@ -722,6 +725,13 @@ topics:
       SqlFailed:
         cause: PostgreSQL failed while it computed the answer from the noised cells.
         fix: Correct the expression. For example, guard a divisor with `nullif(x, 0)`.
+      ComputeLimitExceeded:
+        cause: >-
+          The part of a statement that runs on your machine or in the signer exceeded its
+          [limit of time or memory](reference/sql.md#limits-of-computing). A recursive query without an end is the usual cause.
+        fix: >-
+          Correct the statement. If it was paid for, `kubectl symphony sql` reuses the same aggregates for free. If it does
+          end, run the plugin with a higher `SCS_SQL_SECONDS` or `SCS_SQL_MIB`.
       BudgetTooSmall:
         cause: The budget can't be split among so many sums.
         fix: Raise it, or ask fewer statements.

@@ -91,8 +91,8 @@ openshift: false
 # Requests and limits of the signer. It plans SQL with an embedded PostgreSQL.
 # @schema {type: object}
 resources:
-  requests: { cpu: 100m, memory: 384Mi }
-  limits: { memory: 1Gi }
+  requests: { cpu: 100m, memory: 512Mi }
+  limits: { memory: 2Gi }
 # How much the signer logs.
 # @schema {enum: [debug, info, warn, error]}
 logLevel: info

@@ -12,6 +12,7 @@ import { inheriting } from '../kube/inherited.ts';
 import { readConfig } from './config.ts';
 import { openGroup } from './masters/group.ts';
 import { mastersOf } from './masters/masters.ts';
+import { Threads } from './masters/threads.ts';
 import { runSigner } from './signer.ts';
 
 // V8 takes a gigabyte to optimize PostgreSQL's WebAssembly, which exceeds the pod's memory limit.
@@ -25,7 +26,9 @@ const run = async (signal: AbortSignal): Promise<void> => {
   kubeConfig.loadFromDefault();
   const client = createCluster(kubeConfig, { fieldManager: 'scs-signer', userAgent: 'scs-signer' });
   const cluster = inheriting(client, config.inherited);
-  const masters = mastersOf(await openGroup(config, clock, signal));
+  const group = await openGroup(config, clock, signal);
+  await using threads = new Threads();
+  const masters = mastersOf({ ...group, threads });
   const health = await startHealth({ port: config.healthPort, logger });
   // PostgreSQL takes a second to start, which the first question should not wait for.
   await Promise.all([runSigner({ config, cluster, masters, clock, logger }, health, signal), loadPostgres()]);

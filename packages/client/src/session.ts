@@ -46,7 +46,8 @@ import { decodeSavedResult, type TaskProof } from './result/proof.ts';
 import { readSavedResult } from './result/saved-result.ts';
 import { RulesCache, type Rules, type RulesReader } from './session-rules.ts';
 import { keysIfGiven, keysOf, requireKeys, withTexts, type Settings } from './settings.ts';
-import { ask, findBounds, type PostProcessor } from './sql/asking/ask.ts';
+import { ask, findBounds } from './sql/asking/ask.ts';
+import type { PostProcessor } from './sql/asking/post-processor.ts';
 import { spendingAt, spendingOn, Tally, type Cap, type Spent } from './sql/asking/budget/cap.ts';
 import { clusterRunner, OpenedResults, type Connection } from './sql/asking/cluster-runner.ts';
 import { waitForResult } from './sql/asking/waiting.ts';
@@ -249,7 +250,7 @@ export class Session {
     const { kube, keys, now } = view;
     const report = await placedReport(planned, await placementOf(planned, kube), rules.catalogue);
     const context = await readReportContext(report, options, view);
-    const quoteContext = withCellLosses(context);
+    const quoteContext = withCellLosses({ ...context, setting: { ...context.setting, postProcess: options.answer } });
     const created: TaskRequest[] = [];
     const onCreate = (request: TaskRequest): number => created.push(request);
     const runner =

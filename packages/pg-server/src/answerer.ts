@@ -15,6 +15,7 @@ import {
   messageIn,
   notesIn,
   taskNotes,
+  trimmedAnswer,
   type PostProcessor,
   type PrintableAnswer,
   type QuoteOptions,
@@ -50,18 +51,6 @@ const REMEMBERED_RESULTS = 32;
 const REMEMBERED_ANSWERS = 1000;
 
 const shortText = ({ report }: ServedReport): string => report.source.text.replaceAll(/\s+/g, ' ').slice(0, 200);
-
-type ReleasedAnswer = Parameters<PostProcessor>[1][number];
-
-/**
- * Trims an answer before it is copied to an engine's thread. `release` is the result of the whole
- * Task, and loses its other tables. The answer keeps all its fields, since each can change its
- * numbers.
- */
-const forEngineThread = ({ release: { task, threshold, plan }, ...answer }: ReleasedAnswer) => ({
-  ...answer,
-  release: { task, threshold, plan },
-});
 
 /** Its methods throw SqlStateError, or the signal's reason. */
 export class Answerer {
@@ -154,8 +143,9 @@ export class Answerer {
 
   #postProcessor(signal: AbortSignal): PostProcessor {
     return async (statement, answers) => {
-      const key = JSON.stringify([statement.text, answers.map(({ release }) => [release.task, release.createdAt])]);
-      const cells = answers.map(forEngineThread);
+      const releases = answers.map(({ release }) => [release.task, release.createdAt]);
+      const key = JSON.stringify([statement.text, statement.showsFaintCells, releases]);
+      const cells = answers.map(trimmedAnswer);
       const result = this.#results.get(key) ?? (await this.#engines.call(signal, 'result', statement, cells));
       this.#results.set(key, result);
       return result;

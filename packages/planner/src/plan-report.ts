@@ -167,7 +167,8 @@ export const planReport = (given: SqlSource, catalogue: Catalogue, postgres: Pos
     if (refusals.has(planner)) return undefined;
     const isNewest = planner === planners[0];
     try {
-      const report = planOnce(isNewest ? given : { ...given, planner }, catalogue, postgres, today, isNewest);
+      const source = isNewest ? given : { ...given, planner };
+      const report = postgres.limited(() => planOnce(source, catalogue, postgres, today, isNewest));
       return { ...report, older: plansBy(plannersFrom(planner).slice(1), planOf) };
     } catch (error) {
       if (!(error instanceof SqlError)) throw error;

@@ -33,5 +33,6 @@ export { close, listen } from './server.ts';
 export { logIfSlow } from './slow-operations.ts';
 export { strictDecoder } from './strict-decoder.ts';
 export { writeTerminationMessage } from './termination-message.ts';
+export { ThreadFailure, ThreadPool, type ThreadReply } from './thread-pool.ts';
 export { withoutFormulas } from './spreadsheet.ts';
 export { wallClockIn } from './wall-clock.ts';

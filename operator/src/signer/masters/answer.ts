@@ -1,14 +1,15 @@
 /** Turns a verified result into the files of the Secret NAME-result. */
-import { ignoring, keysOf, ScsError } from '@scs/client/core';
-import { resultFileOf } from '@scs/client/results';
+import { keysOf, ScsError } from '@scs/client/core';
+import { exceedsLimit } from '@scs/client/postgres';
 import type { TaskProof } from '@scs/client/tasks';
 import { noteOf, type Note, type NoteCode } from '@scs/protocol/core';
 import { errorCode } from '@scs/runtime';
 import type { EventOccurrence } from '../../kube/events.ts';
 import { rfc3339 } from '../../kube/conditions.ts';
 import { identityOf } from '../../kube/kinds.ts';
-import type { AppliedTask } from '../applied-task.ts';
+import { Delay, type AppliedTask } from '../applied-task.ts';
 import { answerName } from '../secret.ts';
+import { computations } from './computations.ts';
 import { commandFor, type GroupClient } from './group.ts';
 import type { Step, Warning } from '../records.ts';
 
@@ -62,39 +63,33 @@ const TABLES_OMITTED = noteOf(
 );
 
 const printAnswer = async (
-  { settings, genesis }: GroupClient,
+  { settings, genesis, threads }: GroupClient,
   step: Step,
   proofs: readonly TaskProof[],
 ): Promise<Answer> => {
   const proof = proofs.at(-1)!;
   const parts = step.parts && { proofs, coverage: step.parts };
-  const options = {
-    parts,
-    keys: keysOf(settings),
-    findGenesis: () => Promise.resolve(genesis),
-    notesFor: 'signer' as const,
-  };
   // The files state their Tasks' age. With the present time, each reading would change the Secret.
-  const askedAt = new Date(step.signedAtMs);
-  const json = await resultFileOf(proof, { ...options, format: 'json' }, askedAt);
-  // Some models cannot be printed as a table. They throw a `Usage` error, and get no CSV file.
-  const csv = await resultFileOf(proof, { ...options, format: 'csv' }, askedAt).catch(ignoring('Usage'));
-  const resultWarnings = warningsAmong(json.notes);
+  const input = { proof, parts, keys: keysOf(settings), genesis, askedAt: new Date(step.signedAtMs) };
+  const isReport = proof.task.spec.sql !== undefined && proof.task.spec.class === 'query';
+  const printing = threads && isReport ? threads.run(step.signature, 'print', input) : computations.print(input);
+  const { json, notes: resultNotes, csv, tables: csvTables } = await printing;
+  const resultWarnings = warningsAmong(resultNotes);
   const planWarnings = step.warnings.filter(
     ({ code, text }) => !SETTLED_BY_RESULT.has(code) && !resultWarnings.some((one) => one.text.includes(text)),
   );
-  const printed = JSON.parse(json.content.toString()) as object;
+  const printed = JSON.parse(json) as object;
   const withTables = (tables: readonly string[], notes: readonly Note[]): Answer => {
     const warnings = [...planWarnings, ...resultWarnings, ...warningsAmong(notes)];
     const signer = { task: step.name, askedAt: rfc3339(step.signedAtMs), warnings };
     const files = {
       'result.json': `${JSON.stringify({ ...printed, signer }, null, 2)}\n`,
-      ...(csv && { 'result.csv': `${csv.content.toString()}\n` }),
+      ...(csv !== undefined && { 'result.csv': `${csv}\n` }),
       ...Object.fromEntries(tables.map((table, index) => [`result-${index + 1}.csv`, `${table}\n`])),
     };
     return { warnings, files };
   };
-  const whole = withTables(csv ? (csv.tables ?? [csv.content.toString()]) : [], []);
+  const whole = withTables(csv === undefined ? [] : (csvTables ?? [csv]), []);
   return fitsSecret(whole.files) ? whole : withTables([], [TABLES_OMITTED]);
 };
 
@@ -102,6 +97,12 @@ const printAnswer = async (
 export const answerOf = async (group: GroupClient, step: Step, ...proofs: readonly TaskProof[]): Promise<Answer> => {
   const command = commandFor(group, 'result', step);
   const answer = await printAnswer(group, step, proofs).catch((error: unknown) => {
+    if (error instanceof Delay) throw error;
+    if (exceedsLimit(error))
+      throw new ScsError(
+        error.code,
+        `${error.message} The result is paid for and kept: ${command} --keys FOLDER. kubectl symphony sql answers a corrected statement over the same aggregates for free.`,
+      );
     // The error's own message may quote the answer, and more people can read a status.
     throw new ScsError(
       'AnswerUnprintable',

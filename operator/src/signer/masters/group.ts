@@ -13,6 +13,7 @@ import { commonMetadata, type Inherited } from '../../kube/inherited.ts';
 import { ASK_AGAIN } from '../applied-task.ts';
 import type { GroupConfig } from '../config.ts';
 import type { Step } from '../records.ts';
+import type { Threads } from './threads.ts';
 
 export interface GroupClient {
   readonly settings: Settings;
@@ -21,6 +22,8 @@ export interface GroupClient {
   readonly resultKey: string;
   readonly clock: Clock;
   readonly inherited?: Inherited | undefined;
+  /** Without them, a statement computes in the caller's thread. */
+  readonly threads?: Threads;
 }
 
 /** Sends no request. Throws ScsError if the genesis or the keys are unusable. */

@@ -13,7 +13,7 @@ import { checkQuorum, tryDecodeTaskRecord, type TaskProof } from '@scs/client/ta
 import { asMicroRho, asRho, formatSym, remembered, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { API_VERSION, QUESTION_LABEL, RUN_OF_LABEL, type Task } from '@scs/protocol/resources';
-import { holdsPart, messageIn, notesIn, PLAN_CHANGED, rethrowIn, type Quote } from '@scs/client/sql';
+import { holdsPart, messageIn, notesIn, PLAN_CHANGED, rethrowIn, trimmedAnswer, type Quote } from '@scs/client/sql';
 import { warningsAmong } from './answer.ts';
 import { outsideWindow } from '../outside-window.ts';
 import { ASK_AGAIN, Delay, type AppliedTask } from '../applied-task.ts';
@@ -89,14 +89,26 @@ interface Planning {
 const dayOfRun = ({ steps: [first], timeZone }: QuestionRecord, nowMs: number): string =>
   first ? (first.today ?? dayIn(first.signedAtMs, undefined)) : dayIn(nowMs, timeZone);
 
+const threadsFor = ({ threads }: GroupClient, question: QuestionRecord): PlanOptions['threads'] => {
+  const subject = signedName(question);
+  return (
+    threads && {
+      dryRun: (input) => threads.run(subject, 'dryRun', input),
+      postProcess: (statement, answers) =>
+        threads.run(subject, 'postProcess', { statement, answers: answers.map(trimmedAnswer) }),
+    }
+  );
+};
+
 /** Unlike `submit`, this does not guess the catalogue or the Vaults, because it can try again later. */
 const signNext = async (
-  { settings, genesis }: GroupClient,
+  group: GroupClient,
   applied: AppliedTask,
   planning: Planning,
   choice: PlanChoice = {},
 ): Promise<{ readonly next: NextTask; readonly policy: Policy }> => {
   const { question, proofs, lender, signedAtMs, notes } = planning;
+  const { settings, genesis } = group;
   const problems: string[] = [];
   const rules = await rulesInForce({ ...settings, err: (line) => problems.push(line) }, genesis);
   if (!rules.isCurrent) {
@@ -114,6 +126,7 @@ const signNext = async (
     maxDefaultRho: question.maxMicroRho === undefined ? undefined : asRho(question.maxMicroRho),
     lost: lostIn(question),
     rules: () => Promise.resolve(rules),
+    threads: threadsFor(group, question),
     onNotes: (more) => notes.push(...more),
     onQuote: (quote) => (planning.quote = quote),
   }).catch(rethrowIn('signer'));

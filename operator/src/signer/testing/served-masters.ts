@@ -17,6 +17,7 @@ import { costOf } from '../applied-task.ts';
 import type { GroupConfig } from '../config.ts';
 import { openGroup } from '../masters/group.ts';
 import { mastersOf, type Masters } from '../masters/masters.ts';
+import type { Threads } from '../masters/threads.ts';
 import type { QuestionRecord, Step } from '../records.ts';
 import { anAppliedTask } from './test-signer.ts';
 
@@ -85,17 +86,18 @@ export class ServedMasters {
     return served;
   }
 
-  async connect(config: Partial<GroupConfig> = {}): Promise<Masters> {
+  async connect(config: Partial<GroupConfig> = {}, threads?: Threads): Promise<Masters> {
     const sleep = async (ms: number): Promise<void> => {
       this.pauses.push(ms);
       this.onPause();
     };
     const clock = { now: () => this.nowMs, sleep };
-    return mastersOf(await openGroup({ ...this.config, ...config }, clock, new AbortController().signal));
+    const group = await openGroup({ ...this.config, ...config }, clock, new AbortController().signal);
+    return mastersOf({ ...group, ...(threads && { threads }) });
   }
 
   /** Takes the step's Task through the real rules, and shows it with its result and proof. */
-  async complete({ name, unsent }: Step, more: SettleOptions = {}): Promise<Task> {
+  async complete({ name, unsent }: Pick<Step, 'name' | 'unsent'>, more: SettleOptions = {}): Promise<Task> {
     const { metadata, spec } = asObject<Task>(JSON.parse(unsent!));
     const identity = { name, namespace: 'roastery', uid: digestOf(name).slice(0, 32) };
     const admit = { type: 'task.admit', ...identity, spec, user: 'roastery' } as const;

@@ -2,6 +2,7 @@
 export {
   asksEachSite,
   assemble,
+  checkLimits,
   choosePlan,
   equivalentOf,
   findingsIn,

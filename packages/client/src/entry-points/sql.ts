@@ -14,7 +14,8 @@ export {
   type StatementResult,
 } from '@scs/statistics/answer';
 export { formatNumber, formatRoughly, formatRounded, roundDown, roundUp } from '@scs/statistics/numbers';
-export { ask, findBounds, type PostProcessor } from '../sql/asking/ask.ts';
+export { ask, findBounds } from '../sql/asking/ask.ts';
+export { trimmedAnswer, type PostProcessor } from '../sql/asking/post-processor.ts';
 export { PLAN_CHANGED } from '../sql/asking/next-step.ts';
 export { needsEarlierTasks } from '../sql/asking/preparation.ts';
 export { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR_PERCENT, termsOf, vaultsOption } from '../sql/asking/budget-request.ts';

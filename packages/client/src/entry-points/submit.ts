@@ -6,6 +6,7 @@ export {
   fetchLongestDeadline,
   vaultRequirementsOf,
 } from '../submit/cluster-state.ts';
+export { dryRun } from '../submit/dry-run.ts';
 export { plannerOf, plannerOfFixes } from '../task/annotation.ts';
 export { planManifest, type MissingBounds } from '../submit/plan-manifest.ts';
 export { resolveSpec, rulesFor, type PlanOptions } from '../submit/plan-options.ts';

@@ -8,7 +8,6 @@
  * Its results, the findings, then become part of the text.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { runInNewContext } from 'node:vm';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { hasSumsOf, isCovered, partsOf, type CataloguePin, type StatementRequest } from '@scs/protocol/rules';
 import { encodeSqlPlan, tablesOf, type ReportPlan } from '@scs/protocol/sql';
@@ -41,7 +40,7 @@ import {
   type Report,
   type SqlSource,
 } from '@scs/planner';
-import { loadPostgres, type Postgres } from '@scs/planner/postgres';
+import { exceedsLimit, loadPostgres, type Postgres } from '@scs/planner/postgres';
 import { markConfusable, markQuoted } from '@scs/planner/marks';
 import { storedPage } from '../review/page-marks.ts';
 import { SqlPrinter } from '../review/sql-printer.ts';
@@ -284,22 +283,18 @@ const checkText = (request: StatementRequest, text: string, catalogue: Catalogue
 };
 
 /** PostgreSQL computes a text's constants, and a stranger's text can take any time. */
-const PLANNING_MS = 10_000;
-/** A PostgreSQL that was stopped in the middle of a statement can't be used again. */
-let wasStopped = false;
+const PLANNING_SECONDS = 10;
 
 const checkTextInTime = async (request: StatementRequest, text: string, catalogue: Catalogue): Promise<Checked> => {
-  if (wasStopped) return { problem: 'another text took too long to plan; decline that one, and look again' };
   const postgres = await loadPostgres();
   try {
     const check = (): Checked => checkText(request, text, catalogue, postgres);
-    // The new context serves only for its timeout, which can stop synchronous code.
-    return runInNewContext('check()', { check }, { timeout: PLANNING_MS }) as Checked;
+    return await postgres.whenReady(() => postgres.limited(check, PLANNING_SECONDS));
   } catch (error) {
     if (error instanceof SqlError) return { problem: inOneLine(`the text can't be planned: ${error.reason}`) };
-    wasStopped = Reflect.get(Object(error), 'code') === 'ERR_SCRIPT_EXECUTION_TIMEOUT';
     // No submitter's text may keep an owner from seeing the other requests.
-    return { problem: wasStopped ? 'the text takes too long to plan' : 'the planner fails on the text' };
+    if (exceedsLimit(error)) return { problem: 'the text takes too long to plan, or too much memory' };
+    return { problem: 'the planner fails on the text' };
   }
 };
 

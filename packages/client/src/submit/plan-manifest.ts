@@ -331,7 +331,8 @@ const quoteReport = async (
   const connection = context.availability && keys ? connectionOf(planning, keys) : undefined;
   // Without a connection, nothing shows whether a Vault takes only approved statements, which may lack the losses.
   const hasCellLosses = connection !== undefined;
-  const setting = { ...context.setting, keepsRanges: !connection || missingBounds !== 'find', hasCellLosses };
+  const keepsRanges = !connection || missingBounds !== 'find';
+  const setting = { ...context.setting, keepsRanges, hasCellLosses, postProcess: options.threads?.postProcess };
   const asked = planning.manifest.lookalike ? withWholeBudget(request, context) : request;
   const planner = options.keepsPlanner ? options.planner : context.planner;
   const quote = await quoteOf(
@@ -430,6 +431,8 @@ export const planOrOpen = async (
   const source = { text: spec.sql, name: `spec.sql of ${file}`, models: manifest.models, planner: options.planner };
 
   const { audience, fit: written } = spec;
+  const whole = { ...source, lookalike: manifest.lookalike };
+  await options.threads?.dryRun({ source: whole, audience, fit: written, catalogue: inForce.catalogue, today });
   if (audience) {
     const planned = planAudience(source, audience, inForce.catalogue, postgres, today);
     const complete = { ...withSignedText(manifest, planned), sqlPlan: planned.sqlPlan };

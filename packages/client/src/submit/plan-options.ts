@@ -7,7 +7,9 @@ import { rulesInForce, withCatalogueHint, type RulesInForce } from '../governanc
 import type { Settings } from '../settings.ts';
 import type { QuoteContext } from '../sql/asking/quote-context.ts';
 import type { TaskRunner } from '../sql/asking/runner.ts';
+import type { PostProcessor } from '../sql/asking/post-processor.ts';
 import type { Quote } from '../sql/quote/quote.ts';
+import type { dryRun } from './dry-run.ts';
 import { resolveTask, type ResolvedTask } from './resolve-task.ts';
 
 export interface PlanOptions extends Pick<AskOptions, 'today' | 'within' | 'questions' | 'onProgress'> {
@@ -27,6 +29,8 @@ export interface PlanOptions extends Pick<AskOptions, 'today' | 'within' | 'ques
   readonly planner?: number | undefined;
   /** Set to keep that planner's plans, though approvals call for older ones. */
   readonly keepsPlanner?: boolean;
+  /** A server does a statement's own computing in other threads. */
+  readonly threads?: { readonly dryRun: typeof dryRun; readonly postProcess: PostProcessor } | undefined;
   /** Replaces the rules in force. */
   readonly rules?: (genesis: Genesis) => Promise<RulesInForce>;
   /** The public size band of each Vault that would be asked. */

@@ -7,6 +7,7 @@ import type { SelectStmt } from 'libpg-query';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { tablesOf, type Table } from '@scs/protocol/sql';
 import {
+  checkLimits,
   findTable,
   planReport,
   preliminariesOf,
@@ -159,6 +160,7 @@ export const planQuestion = (draft: Draft, catalogue: Catalogue, postgres: Postg
   const ends = takeIntervalEnds(select);
   try {
     const { report, notices } = planOrAdapt(draft, plan, postgres);
+    checkLimits(report, postgres);
     return { report, ends, notices };
   } catch (error) {
     if (error instanceof PostgresError) throw sqlError('dataException', error.message);

@@ -67,6 +67,7 @@ export { todayOf } from '../parse/today.ts';
 export { onlyNames, takeChoices, withChoices, type TableChoices } from '../parse/vault-choice.ts';
 export { planAudience, type PlannedAudience } from '../plan-audience.ts';
 export { asksEachSite, partBehind, pooledPart, sitePart } from '../report-parts.ts';
+export { checkLimits } from '../check-limits.ts';
 export { planReport } from '../plan-report.ts';
 export { capOf, type Cap } from '../algebra/caps.ts';
 export { collectingFaults, KNOWN_FAULTS, type KnownFault } from '../known-faults.ts';

@@ -298,19 +298,14 @@ const clippedRows = (
   }
 };
 
-/**
- * `answers` has one answer for each of the statement's aggregates. `report` has the statements
- * whose totals should add up, with this one. Throws ScsError if the post-processing fails.
- */
-export const statementResult = (
-  statement: PrintableStatement,
-  answers: readonly DerivableAnswer[],
+const resultWithClipped = (
+  own: StatementAnswers,
+  report: readonly StatementAnswers[],
   postgres: Postgres,
-  report: readonly StatementAnswers[] = [{ statement, answers }],
 ): StatementResult => {
-  const { result, evaluation, mayHaveLoss } = estimatedResult({ statement, answers }, report, postgres);
+  const { result, evaluation, mayHaveLoss } = estimatedResult(own, report, postgres);
   if (!result.columns.some(({ bounds }) => bounds)) return result;
-  const clipped = mayHaveLoss ? clippedRows(evaluation, answers) : result.rows;
+  const clipped = mayHaveLoss ? clippedRows(evaluation, own.answers) : result.rows;
   const rows = result.rows.map((row, at) =>
     row.map((value, i) => {
       const clippedValue = clipped[at]?.[i];
@@ -320,3 +315,14 @@ export const statementResult = (
   );
   return { ...result, rows };
 };
+
+/**
+ * `answers` has one answer for each of the statement's aggregates. `report` has the statements
+ * whose totals should add up, with this one. Throws ScsError if the post-processing fails.
+ */
+export const statementResult = (
+  statement: PrintableStatement,
+  answers: readonly DerivableAnswer[],
+  postgres: Postgres,
+  report: readonly StatementAnswers[] = [{ statement, answers }],
+): StatementResult => postgres.limited(() => resultWithClipped({ statement, answers }, report, postgres));

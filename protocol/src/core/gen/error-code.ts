@@ -146,6 +146,8 @@ export type ErrorCode =
   | 'ColumnsDiffer'
   | 'CommandMalformed'
   | 'CompactionFailed'
+  | 'ComputeLimitExceeded'
+  | 'Computing'
   | 'ConditionUnknown'
   | 'ConfigurationInvalid'
   | 'Configured'

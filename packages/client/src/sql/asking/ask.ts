@@ -11,16 +11,17 @@
  * cost that adds up over Tasks. A `release` is a Task's opened result.
  */
 import { asRho, rhoOfEpsilon } from '@scs/protocol/core';
-import { statementResult, type PrintableStatement, type StatementResult } from '@scs/statistics/answer';
+import { statementResult } from '@scs/statistics/answer';
 import type { Postgres } from '@scs/planner/postgres';
 import { missedTarget } from './budget/missed-target.ts';
 import { collectAnswers } from './collect-answers.ts';
 import { newQuestion, nextStep, type SignedTask, type SignStep, type Step } from './next-step.ts';
+import type { PostProcessor } from './post-processor.ts';
 import type { Preparation } from './preparation.ts';
 import { reportAnswer, type ReportAnswer } from './report-answer.ts';
 import type { ReleasedTask, TaskRunner } from './runner.ts';
 import { chargesOf, microRhoOf } from './sites/charge.ts';
-import type { AnsweredStatement, ReleasedAnswer, StoredStatement } from './stored/reuse.ts';
+import type { AnsweredStatement, StoredStatement } from './stored/reuse.ts';
 
 /** Each waiting Task polls the API server. */
 const MAX_TASKS_AT_ONCE = 8;
@@ -66,12 +67,6 @@ export const findBounds = async (
   return { bounded: step.kind === 'sign' ? step.preparation : step.answered.preparation, paid };
 };
 
-/** Runs a statement's post-processing elsewhere than in this thread's PostgreSQL. */
-export type PostProcessor = (
-  statement: PrintableStatement,
-  answers: readonly ReleasedAnswer[],
-) => Promise<StatementResult>;
-
 /** `engine` runs the post-processing of each statement. Throws ScsError. */
 export const ask = async (
   preparation: Preparation,
@@ -79,7 +74,9 @@ export const ask = async (
   engine: Postgres | PostProcessor,
 ): Promise<ReportAnswer> => {
   const resultOf = async ({ statement, answers }: StoredStatement, all: readonly StoredStatement[]) =>
-    typeof engine === 'function' ? engine(statement, answers) : statementResult(statement, answers, engine, all);
+    typeof engine === 'function'
+      ? engine(statement, answers)
+      : engine.whenReady(() => statementResult(statement, answers, engine, all));
   const { storedByText } = preparation;
   if (storedByText) {
     const statements: AnsweredStatement[] = [];

@@ -5,6 +5,7 @@ import { loadPostgres } from '@scs/planner/postgres';
 import type { Setting } from './bounds/sum-bound.ts';
 import { collectAnswers, type AnsweredPart } from './collect-answers.ts';
 import { withFoundKeys } from './keys/search.ts';
+import type { PostProcessor } from './post-processor.ts';
 import { findingOf, findingOfKeys, withFinding } from './preliminary.ts';
 import {
   partsIn,
@@ -31,11 +32,15 @@ const storedAnswerOf = (preparation: Preparation): PreliminaryAnswer => {
   };
 };
 
+const postProcessHere: PostProcessor = async (statement, answers) =>
+  statementResult(statement, answers, await loadPostgres());
+
 const readFinding = async (question: PreparedQuestion, { preparation, parts }: PreliminaryAnswer): Promise<Finding> => {
   if (question.ofSide) return findingOfKeys(preparation.report);
   const { statement, answers } = collectAnswers(preparation.report, parts)[0]!;
+  const { postProcess = postProcessHere } = preparation.setting;
   // A faint cell may be empty, and no mark would follow its key or its number into the report.
-  return findingOf(question, statementResult({ ...statement, showsFaintCells: false }, answers, await loadPostgres()));
+  return findingOf(question, await postProcess({ ...statement, showsFaintCells: false }, answers));
 };
 
 /** Writes a preliminary question's answer into the report, and prepares that with the budget left. Throws ScsError. */

@@ -7,6 +7,7 @@ import { boundText } from '@scs/statistics/answer';
 import {
   asksEachSite,
   assemble,
+  checkLimits,
   choosePlan,
   distinctAggregates,
   formsOf,
@@ -14,6 +15,7 @@ import {
   sumsStatement,
   type Report,
 } from '@scs/planner';
+import { loadPostgres } from '@scs/planner/postgres';
 import { ScsError } from '../../errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
 import { prepare } from './prepare.ts';
@@ -128,6 +130,7 @@ export const quoteOf = async (
     const setting = { ...quoteContext.setting, savesFees: true };
     return quoteOf(report, options, { ...quoteContext, setting }, now, runner);
   }
+  if (requests.length > 0 && !quoteContext.setting.postProcess) checkLimits(report, await loadPostgres());
   const cost = costOf(requests, quoteContext);
   const pace = paceWarning({ most: cost.rho, likely: () => likelyRho(preparation) }, quoteContext, options, now);
   const forecasts = forecastIn(preparation, quoteContext);

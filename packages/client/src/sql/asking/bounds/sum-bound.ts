@@ -40,6 +40,7 @@ import {
 } from '@scs/planner';
 import { BOUND_CHOICE, CELL_SIZE, RANGE_CHOICE, ROW_LIMIT } from '@scs/statistics/tuning';
 import { UsageError } from '../../../errors.ts';
+import type { PostProcessor } from '../post-processor.ts';
 import {
   choiceNear,
   chooseBound,
@@ -87,6 +88,8 @@ export interface Setting {
   readonly approvesLosses?: boolean;
   /** Set for a large plan, which buys no loss for `sample_avg`. */
   readonly measuresNoSamples?: boolean;
+  /** Set by a server, which computes in other threads, and has called `checkLimits` there. */
+  readonly postProcess?: PostProcessor | undefined;
 }
 
 export interface SumBudget {
