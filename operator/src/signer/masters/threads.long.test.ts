@@ -3,7 +3,7 @@ import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { loadPostgres } from '@scs/client/postgres';
 import type { Task } from '@scs/protocol/resources';
 import { ServedMasters, TERMS } from '../testing/served-masters.ts';
-import { TestSigner } from '../testing/test-signer.ts';
+import { BINDING, POLICY, TestSigner } from '../testing/test-signer.ts';
 import { Threads } from './threads.ts';
 
 // Its start blocks this process, in which the fake server would then close idle connections.
@@ -24,7 +24,9 @@ afterEach(() => void vi.unstubAllEnvs());
 const setUp = async (patienceMs: number) => {
   const served = await ServedMasters.start();
   const signer = new TestSigner({ SCS_MAX_FEE_PER_DAY: '100' });
-  served.nowMs = signer.clock.now();
+  signer.clock.stepCivil(served.nowMs - 60_000 - signer.clock.now());
+  for (const kind of [POLICY, BINDING]) signer.install(kind);
+  signer.clock.advance(60_000);
   let threads: Threads | undefined;
   onTestFinished(() => threads?.[Symbol.asyncDispose]());
   const restart = async (): Promise<void> => {
