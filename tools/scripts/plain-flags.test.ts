@@ -29,7 +29,7 @@ const OFF_THE_PATH =
 /** Only commands show these. Python's studies and trials run commands too. */
 const OF_THE_PLUGIN = {
   'client/src/fit/output/explain.ts': ['--fresh'],
-  'client/src/printing/print-sql-result.ts': ['--genesis'],
+  'client/src/printing/read-result.ts': ['--genesis'],
   'client/src/sql/output/closing-line.ts': ['--notes'],
   'client/src/study/old-keys.ts': ['--old-keys'],
   'client/src/study/output.ts': ['--notes'],

@@ -6,7 +6,7 @@ import { afterAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { noteOf } from '@scs/protocol/core';
 import { printedOf, sealPrinted } from '@scs/client/internal/sql/printed.ts';
-import { resultFileOf } from '@scs/client/results';
+import { readResult, resultFileOf } from '@scs/client/results';
 import { withPrinted } from '@scs/client/sql';
 import { decodeSavedResult, saveResult } from '@scs/client/tasks';
 import { settledTask, submitterFolder } from '@scs/client/testing/settled-task.ts';
@@ -60,7 +60,7 @@ test('the numbers of another estimator stay, with a warning', async () => {
 
 const notesOf = async (printed: typeof proof.printed, format: 'text' | 'csv' | 'json') => {
   const options = { format, keys: at('keys'), findGenesis: () => Promise.resolve(aGenesis()) };
-  return (await resultFileOf({ ...proof, printed }, options, NOW)).notes;
+  return resultFileOf(await readResult({ ...proof, printed }, options), options, NOW).notes;
 };
 
 test.each(['text', 'csv', 'json'] as const)(

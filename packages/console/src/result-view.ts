@@ -7,7 +7,15 @@ import { lookalikeOf } from '@scs/client/fit';
 import { foundBoundsOnly } from '@scs/client/sql';
 import { tryFindGenesis } from '@scs/client/cluster';
 import { openProof } from '@scs/client/tasks';
-import { cardOfResult, resultFileOf, factRows, modelRows, reachRows, type ModelCard } from '@scs/client/results';
+import {
+  cardOfResult,
+  readResult,
+  resultFileOf,
+  factRows,
+  modelRows,
+  reachRows,
+  type ModelCard,
+} from '@scs/client/results';
 import { proofOf } from './proof-view.ts';
 import type { AnswerTable } from './api-sql.ts';
 import type { ModelFormat, ResultView, TaskName } from './api.ts';
@@ -59,7 +67,7 @@ export const resultFile = async (
   await ownSpec(sources, named);
   const { settings } = sources;
   const options = { format, keys: keysOf(settings), findGenesis: () => tryFindGenesis(settings) };
-  return (await resultFileOf(await proofOf(sources, named), options, settings.now())).content;
+  return resultFileOf(await readResult(await proofOf(sources, named), options), options, settings.now()).content;
 };
 
 const openModelView = async (sources: ConsoleSources, named: TaskName): Promise<ResultView> => {

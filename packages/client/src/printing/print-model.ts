@@ -13,13 +13,12 @@ import { toScoringModel } from '../spec-train/for-scoring.ts';
 import { onnxOf } from '../spec-train/onnx.ts';
 import { incompleteNotes, unconfirmedNotes } from '../result/notes.ts';
 
+export const hasNoModel = ({ metadata, spec }: Pick<TaskProof['task'], 'metadata' | 'spec'>): ScsError =>
+  new ScsError('NoModel', `Task ${metadata.name} is of class ${spec.class} and has no model. Use -o text or json.`);
+
 const trainedOf = (proof: TaskProof, { model: state }: TaskResult): TrainingOutcome => {
   const { metadata, spec, status } = proof.training?.parent ?? proof.task;
-  if (!spec.train)
-    throw new ScsError(
-      'NoModel',
-      `Task ${metadata.name} is of class ${spec.class} and has no model. Use -o text or json.`,
-    );
+  if (!spec.train) throw hasNoModel({ metadata, spec });
   const plan = tryDecodeTaskRecord(proof.bundle.task)?.plan;
   const training = trainingOf(plan?.compute);
   if (!plan || !training || !hasLearner(training))

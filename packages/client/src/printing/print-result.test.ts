@@ -6,11 +6,16 @@ import { recordedFile, recordedProof } from '../testing/recorded.ts';
 import { containing, failureOf, stub } from '../testing/stubs.ts';
 import { checkFitFormat, printFit, type FitFormat } from './print-fit.ts';
 import { printResult, resultFileOf } from './print-result.ts';
+import { readResult } from './read-result.ts';
 
 const NOW = new Date(0);
 const printed = async (release: number, name: string, format: FitFormat) => {
   const { proof, genesis, keys } = await recordedProof(release, name);
-  return (await resultFileOf(proof, { format, keys, findGenesis: async () => genesis }, NOW)).content.toString();
+  return resultFileOf(
+    await readResult(proof, { keys, findGenesis: async () => genesis }),
+    { format },
+    NOW,
+  ).content.toString();
 };
 
 test.each([
@@ -51,7 +56,11 @@ test.each([
 test('a result without a presentation needs the genesis, unless it brings its catalogue', async () => {
   const withoutGenesis = async (name: string) => {
     const { proof, keys } = await recordedProof(4, name);
-    return failureOf(() => resultFileOf(proof, { format: 'csv', keys, findGenesis: async () => undefined }, NOW));
+    return failureOf(() =>
+      readResult(proof, { keys, findGenesis: async () => undefined }).then((answer) =>
+        resultFileOf(answer, { format: 'csv' }, NOW),
+      ),
+    );
   };
   expect([await withoutGenesis('sql-sums'), await withoutGenesis('sql-changed-catalogue')]).toEqual([
     containing('GenesisMissing'),

@@ -1,34 +1,21 @@
-/**
- * Opens the result of any kind of Task, and writes it in one format. It does not verify the proof.
- */
-import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
+/** Writes the answer of any kind of Task in one format. */
 import type { Note } from '@scs/protocol/core';
-import { isPilot, type Genesis } from '@scs/protocol/governance';
+import { isPilot } from '@scs/protocol/governance';
 import { UsageError } from '../errors.ts';
-import { openJudged } from '../sql/wrong-answers.ts';
-import { findCatalogueOf } from '../verify/bundle.ts';
-import { tryDecodeTaskRecord } from '../verify/task-record.ts';
-import type { TaskProof } from '../result/proof.ts';
-import { fitOfProof } from '../fit/task-fit.ts';
-import { queryAnswer } from '../spec-query/answer.ts';
 import { OF_PILOT, PROVISIONAL } from '../result/notes.ts';
-import { releaseOf } from '../sql/asking/cluster-runner.ts';
-import { answerOfParts, type AnswerParts } from '../sql/parts-answer.ts';
+import type { TaskProof } from '../result/proof.ts';
+import { tryDecodeTaskRecord } from '../verify/task-record.ts';
+import { FORMATS, printAnswer } from './print-answer.ts';
+import { printFindings } from './print-findings.ts';
 import { printFit, type FitFormat } from './print-fit.ts';
-import { showModel, type ScoringOptions } from './print-model.ts';
-import { printAnswer } from './print-answer.ts';
-import { printSqlResult } from './print-sql-result.ts';
+import { hasNoModel, showModel, type ScoringOptions } from './print-model.ts';
 import type { Printer } from './printer.ts';
+import { readResult, type ReadingOptions, type TaskAnswer } from './read-result.ts';
 
-export interface ResultOptions extends ScoringOptions {
+interface PrintingOptions extends ScoringOptions {
   readonly format: FitFormat;
-  /** The submitter's key folder. */
-  readonly keys: string;
-  /** Set if the Task is one of several that hold the answer. */
-  readonly parts?: AnswerParts | undefined;
-  /** It is called only if the genesis' catalogue is needed. */
-  readonly findGenesis: () => Promise<Genesis | undefined>;
 }
+export type ResultOptions = PrintingOptions & ReadingOptions;
 
 export interface ResultFile {
   /** Text has no final newline. */
@@ -39,47 +26,54 @@ export interface ResultFile {
   readonly tables?: readonly string[] | undefined;
 }
 
-/** A result carries its catalogue, unless it is the one in the genesis. */
-const catalogueFor = async ({ bundle }: TaskProof, { findGenesis }: ResultOptions): Promise<Catalogue | undefined> => {
-  if (bundle.catalogue && semanticVersion(bundle.catalogue) === tryDecodeTaskRecord(bundle.task)?.semanticVersion)
-    return bundle.catalogue;
-  return (await findGenesis())?.catalogue;
+const tableFormat = (given: FitFormat, task?: TaskProof['task']): (typeof FORMATS)[number] => {
+  const format = FORMATS.find((name) => name === given);
+  if (format) return format;
+  if (task && (task.spec.sql === undefined || task.spec.class !== 'query')) throw hasNoModel(task);
+  throw new UsageError('The answer to SQL is a table. Use -o text, csv or json.');
 };
 
-/** Throws ScsError, and UsageError if such a result lacks the format. */
-export const printResult = async (printer: Printer, proof: TaskProof, options: ResultOptions): Promise<void> => {
-  const { format, keys } = options;
-  if (options.parts && format !== 'model' && format !== 'onnx')
-    return printAnswer(printer, format, await answerOfParts(options.parts, keys, options.findGenesis));
-  const record = tryDecodeTaskRecord(proof.bundle.task);
-  const { task } = proof;
-  const openedProof = await openJudged(proof, keys, () => findCatalogueOf(proof.bundle, options.findGenesis));
-  const opened = openedProof.result;
-  if (task.spec.fit) return printFit(printer, format, fitOfProof(proof, openedProof));
-  if (task.spec.sql !== undefined && task.spec.class === 'query') {
-    const release = releaseOf(task, openedProof);
-    return printSqlResult(printer, format, proof, release, keys, () => catalogueFor(proof, options));
-  }
-  if (!task.spec.train && format !== 'model' && format !== 'onnx') {
-    const catalogue = opened.measures && (await catalogueFor(proof, options));
-    return printAnswer(printer, format, queryAnswer(task, record, opened, catalogue, openedProof.faultNotes));
-  }
+const printTraining = (
+  printer: Printer,
+  { proof, result }: Extract<TaskAnswer, { kind: 'training' }>,
+  options: PrintingOptions,
+): void => {
+  const { format } = options;
   if (format === 'csv') throw new UsageError('A model is no table. Use -o text, json, model or onnx.');
+  const record = tryDecodeTaskRecord(proof.bundle.task);
   if (record && isPilot(record)) {
-    showModel(printer, format, proof, opened, options, [OF_PILOT]);
+    showModel(printer, format, proof, result, options, [OF_PILOT]);
     return printer.err(OF_PILOT.text);
   }
-  const isProvisional = task.status?.result?.provisional;
-  showModel(printer, format, proof, opened, options, isProvisional ? [PROVISIONAL] : []);
+  const isProvisional = proof.task.status?.result?.provisional;
+  showModel(printer, format, proof, result, options, isProvisional ? [PROVISIONAL] : []);
   if (isProvisional && format === 'text') printer.out(PROVISIONAL.text);
 };
 
+const printTaskAnswer = (printer: Printer, answer: TaskAnswer, options: PrintingOptions): void => {
+  const { format } = options;
+  switch (answer.kind) {
+    case 'table':
+      return printAnswer(printer, tableFormat(format, answer.proof.task), answer.answer);
+    case 'fit':
+      return printFit(printer, format, answer.fit);
+    case 'training':
+      return printTraining(printer, answer, options);
+    case 'findings':
+      return printFindings(printer, tableFormat(format), answer);
+  }
+};
+
+/** Throws ScsError, and UsageError if such a result lacks the format. */
+export const printResult = async (printer: Printer, proof: TaskProof, options: ResultOptions): Promise<void> =>
+  printTaskAnswer(printer, await readResult(proof, options), options);
+
 /** Returns what `printResult` prints, and throws as it does. */
-export const resultFileOf = async (
-  proof: TaskProof,
-  options: ResultOptions & Pick<Printer, 'notesFor'>,
+export const resultFileOf = (
+  answer: TaskAnswer,
+  options: PrintingOptions & Pick<Printer, 'notesFor'>,
   now: Date,
-): Promise<ResultFile> => {
+): ResultFile => {
   const parts: Uint8Array[] = [];
   const notes: Note[] = [];
   let tables: ResultFile['tables'];
@@ -92,6 +86,6 @@ export const resultFileOf = async (
     notesFor: options.notesFor,
     now: () => now,
   };
-  await printResult(printer, proof, options);
+  printTaskAnswer(printer, answer, options);
   return { content: Buffer.concat(parts), notes, tables };
 };
