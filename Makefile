@@ -21,7 +21,7 @@ help: ## This list
 .NOTPARALLEL:
 
 # $(call needs,NEED...) stops unless the machine has these. tools/scripts/host/needs.mjs names them.
-needs = type node >/dev/null 2>&1 || { echo "There is no node on the PATH. Install Node 20.16 or later, with npm." >&2; exit 1; }; \
+needs = type node >/dev/null 2>&1 || { echo "There is no node on the PATH. Install Node 26 or later, with npm." >&2; exit 1; }; \
 	node tools/scripts/host/needs.mjs $(1)
 # $(call prepare,PART,NEED...) then installs npm's packages: all, or those of the demo.
 prepare = $(call needs,$(2)) && node tools/scripts/host/packages.mjs $(1)

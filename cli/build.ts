@@ -1,16 +1,16 @@
 /**
  * Builds the plugin as one executable file: `node cli/build.ts [FILE]` (make plugin). The file
- * needs only Node 20 or later, and DuckDB for a trial. kubectl finds it on the PATH as
+ * needs only Node 26 or later, and DuckDB for a trial. kubectl finds it on the PATH as
  * `kubectl symphony`. The library goes into cli/build/library.
  */
 import { mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { buildLibrary } from './bundler/build-library.ts';
 import { bundleProgram, type Bundle } from './bundler/bundle.ts';
-import { OLDEST_NODE } from './bundler/older-node-prelude.ts';
+import { OLDEST_NODE } from './bundler/oldest-node.ts';
 
-const VERSION_CHECK = `if (!process.getBuiltinModule) {
-  process.stderr.write('kubectl symphony needs Node ${OLDEST_NODE}, 22.3 or later; this is ' + process.version + '.\\n');
+const VERSION_CHECK = `if (parseInt(process.versions.node) < ${OLDEST_NODE}) {
+  process.stderr.write('kubectl symphony needs Node ${OLDEST_NODE} or later; this is ' + process.version + '.\\n');
   process.exit(69);
 }
 `;

@@ -47,9 +47,6 @@ jobs:
       fail-fast: false
       matrix:
         runner: [macos-15, ubuntu-24.04-arm]
-        node: [20]
-        include:
-          - { runner: ubuntu-24.04, node: 24 }
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
@@ -59,7 +56,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
           cache: npm
       - uses: actions/setup-python@v6
         with:
@@ -83,7 +80,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
       - name: Start the Aptos CLI's local network
         working-directory: ${{ runner.temp }}
         run: |
@@ -110,7 +107,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 26
       - run: make node_modules
       - id: list
         run: |

@@ -5,7 +5,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import manifest from '../../package.json' with { type: 'json' };
 import { bundleModule } from './bundle.ts';
-import { OLDEST_NODE } from './older-node-prelude.ts';
+import { OLDEST_NODE } from './oldest-node.ts';
 
 const DECLARATIONS = `
 /** Reads the group's catalogue and policy, so that a wrong option shows here. */
@@ -32,7 +32,7 @@ export const libraryManifest = {
   version: manifest.version,
   license: manifest.license,
   exports: { '.': { types: './index.d.mts', default: './index.mjs' } },
-  engines: { node: `^${OLDEST_NODE} || >=22.3` },
+  engines: { node: `>=${OLDEST_NODE}` },
 };
 
 /**

@@ -9,7 +9,7 @@ import { embeddedEngine } from './engine-thread.ts';
 import { latePackages, withBytesInComments } from './late-loading.ts';
 import { leanBundle } from './lean-bundle.ts';
 import { namedApiMethods } from './named-api-methods.ts';
-import { OLDEST_NODE, olderNodePrelude } from './older-node-prelude.ts';
+import { OLDEST_NODE } from './oldest-node.ts';
 
 /** CommonJS packages inside the bundle still call require for Node's own modules. */
 const REQUIRE = `import { createRequire as scsRequire } from 'node:module';
@@ -40,15 +40,9 @@ export interface Bundle {
   readonly metafile: Metafile;
 }
 
-/**
- * Runs esbuild. `start` is the prelude for older Nodes, and must run before the code of `files`.
- * The metafile also lists the files of the prelude and of the lazily loaded packages.
- */
-const compile = async (
-  overrides: BuildOptions,
-): Promise<{ start: string; files: OutputFile[]; metafile: Metafile }> => {
-  const olderNode = await olderNodePrelude();
-  const nestedOutputs: Metafile['outputs'] = { 'older Node': olderNode.output };
+/** Runs esbuild. The metafile also lists the files of the lazily loaded packages. */
+const compile = async (overrides: BuildOptions): Promise<{ files: OutputFile[]; metafile: Metafile }> => {
+  const nestedOutputs: Metafile['outputs'] = {};
   const { outputFiles, metafile } = await build({
     ...options,
     ...overrides,
@@ -65,11 +59,7 @@ const compile = async (
     ],
   });
   const outputs = Object.fromEntries(Object.entries(nestedOutputs).toSorted(([a], [b]) => (a < b ? -1 : 1)));
-  return {
-    start: olderNode.code,
-    files: outputFiles,
-    metafile: { ...metafile, outputs: { ...metafile.outputs, ...outputs } },
-  };
+  return { files: outputFiles, metafile: { ...metafile, outputs: { ...metafile.outputs, ...outputs } } };
 };
 
 /**
@@ -77,8 +67,8 @@ const compile = async (
  * because Node prints the whole line that threw an uncaught error.
  */
 export const bundleModule = async (entry: string): Promise<string> => {
-  const { start, files } = await compile({ entryPoints: [entry], minifyWhitespace: false, minifySyntax: false });
-  return withBytesInComments(REQUIRE + start + files[0]!.text);
+  const { files } = await compile({ entryPoints: [entry], minifyWhitespace: false, minifySyntax: false });
+  return withBytesInComments(REQUIRE + files[0]!.text);
 };
 
 /**
@@ -87,11 +77,11 @@ export const bundleModule = async (entry: string): Promise<string> => {
  * folder decide how Node reads it.
  */
 export const bundleProgram = async (entry: string): Promise<Bundle> => {
-  const { start, files, metafile } = await compile({
+  const { files, metafile } = await compile({
     entryPoints: { [FIRST_CHUNK]: entry },
     outdir: 'chunks',
     splitting: true,
   });
-  const code = `{${REQUIRE_ANYWHERE}${withBytesInComments(start)}${await packChunks(files, metafile)}}\n`;
+  const code = `{${REQUIRE_ANYWHERE}${await packChunks(files, metafile)}}\n`;
   return { code, metafile };
 };

@@ -14,7 +14,7 @@ import { basename, join } from 'node:path';
 import { constants, zstdCompressSync } from 'node:zlib';
 import { transform, type Metafile, type OutputFile } from 'esbuild';
 import { inComment, LONG_BASE64 } from './late-loading.ts';
-import { OLDEST_NODE } from './older-node-prelude.ts';
+import { OLDEST_NODE } from './oldest-node.ts';
 
 /** The name of the chunk with which the program starts. */
 export const FIRST_CHUNK = 'main';
@@ -40,10 +40,7 @@ scsLoad.evaluate = scsCache.evaluate;
 scsLoad('./${FIRST_CHUNK}.js');
 `;
 
-/**
- * Converts a chunk to CommonJS. Only CommonJS can be run from memory on Node 20 and in a single
- * executable.
- */
+/** Converts a chunk to CommonJS, which can be run from memory, and in a single executable. */
 const commonJsOf = async ({ text }: OutputFile, wrapsCommonJs: boolean): Promise<string> => {
   const { code } = await transform(text.replace(/^#!.*\n/, ''), {
     format: 'cjs',

@@ -8,7 +8,7 @@ import { build, type Plugin } from 'esbuild';
 import { ENGINE_MAIN } from '@scs/pg-server/engine-thread';
 import { embeddedPostgres } from '../../packages/planner/postgres-files.ts';
 import { leanBundle } from './lean-bundle.ts';
-import { OLDEST_NODE, olderNodePrelude } from './older-node-prelude.ts';
+import { OLDEST_NODE } from './oldest-node.ts';
 
 /**
  * Makes the thread take PostgreSQL's files from `workerData`. The kubectl plugin embeds these files
@@ -33,7 +33,6 @@ const embeddingModule = async (): Promise<string> => {
     platform: 'node',
     format: 'cjs',
     target: `node${OLDEST_NODE}`,
-    banner: { js: (await olderNodePrelude()).code },
     minifyWhitespace: true,
     logLevel: 'error',
     legalComments: 'none',

@@ -37,7 +37,7 @@ export const bundleDevnet = async (out: string): Promise<void> => {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node24',
+    target: 'node26',
     external: ['koffi', '@initia/builder.js'],
     banner: { js: banner },
     logLevel: 'warning',

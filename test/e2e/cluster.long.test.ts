@@ -31,7 +31,7 @@ import { useOwnCluster } from './own-cluster.ts';
 /** Checks on real pods that the embedded cluster provides what our other tests rely on. */
 
 const namespace = 'cluster-smoke';
-const image = 'scs.local/node:24';
+const image = 'scs.local/node:26';
 const teeLabel = 'feature.node.kubernetes.io/cpu-security.sev.snp.enabled';
 let cluster: Cluster;
 let kubectl: Kubectl;

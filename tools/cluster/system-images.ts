@@ -29,7 +29,7 @@ export const buildCorednsImage = (coredns: string): Promise<Image> =>
 
 /** A plain Node image (runs what a pod's command says), for tests of the cluster itself. */
 export const NODE_IMAGE: UnpackedImage = {
-  ref: 'scs.local/node:24',
+  ref: 'scs.local/node:26',
   config: { entrypoint: ['/usr/local/bin/node'] },
   layers: [],
   packages: [],

@@ -1,6 +1,5 @@
 /**
- * `introduction.mjs demo|tour [CONTEXT]` says what will happen. Node 20 runs this file, before npm
- * installs anything.
+ * `introduction.mjs demo|tour [CONTEXT]` says what will happen. It runs before npm installs anything.
  */
 import { styleText } from 'node:util';
 import { podRuntime } from '../scripts/host/needs.mjs';

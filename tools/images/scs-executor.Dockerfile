@@ -1,11 +1,11 @@
 # What counts in a slice, beside the enclave sidecar. Built from the root of the repository: docker build -f tools/images/scs-executor.Dockerfile -t scs-executor .
-FROM node:24.21.0-slim AS build
+FROM node:26.15.1-slim AS build
 WORKDIR /source
 COPY . .
 RUN npm ci --ignore-scripts
 RUN node tools/images/lay-out.ts scs-executor /image
 
-FROM node:24.21.0-slim
+FROM node:26.15.1-slim
 LABEL org.opencontainers.image.title="scs-executor" org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=build /image/ /
 COPY LICENSE NOTICE /app/

@@ -1,11 +1,11 @@
 # One of the three masters. Built from the root of the repository: docker build -f tools/images/scs-master.Dockerfile -t scs-master .
-FROM node:24.21.0-slim AS build
+FROM node:26.15.1-slim AS build
 WORKDIR /source
 COPY . .
 RUN npm ci --ignore-scripts
 RUN node tools/images/lay-out.ts scs-master /image
 
-FROM node:24.21.0-slim
+FROM node:26.15.1-slim
 LABEL org.opencontainers.image.title="scs-master" org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=build /image/ /
 COPY LICENSE NOTICE /app/

@@ -1,11 +1,11 @@
 # The plugin, for reports on a schedule. Built from the root of the repository: docker build -f tools/images/scs-plugin.Dockerfile -t scs-plugin .
-FROM node:24.21.0-slim AS build
+FROM node:26.15.1-slim AS build
 WORKDIR /source
 COPY . .
 RUN npm ci --ignore-scripts
 RUN node tools/images/lay-out.ts scs-plugin /image
 
-FROM node:24.21.0-slim
+FROM node:26.15.1-slim
 LABEL org.opencontainers.image.title="scs-plugin" org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=build /image/ /
 COPY LICENSE NOTICE /app/

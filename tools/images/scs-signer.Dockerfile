@@ -1,11 +1,11 @@
 # A submitter's signer, and with the argument `sponsor` an enterprise's gas sponsor. Built from the root of the repository: docker build -f tools/images/scs-signer.Dockerfile -t scs-signer .
-FROM node:24.21.0-slim AS build
+FROM node:26.15.1-slim AS build
 WORKDIR /source
 COPY . .
 RUN npm ci --ignore-scripts
 RUN node tools/images/lay-out.ts scs-signer /image
 
-FROM node:24.21.0-slim
+FROM node:26.15.1-slim
 LABEL org.opencontainers.image.title="scs-signer" org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=build /image/ /
 COPY LICENSE NOTICE /app/

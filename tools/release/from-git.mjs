@@ -1,4 +1,4 @@
-/** Builds the plugin when npm installs this repository from a git URL. Node 20 runs this file. */
+/** Builds the plugin when npm installs this repository from a git URL. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';

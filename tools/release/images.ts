@@ -25,7 +25,7 @@ const ALSO_ON_ARM = ['scs-master', 'scs-agent', 'scs-signer', 'scs-plugin'];
 
 /**
  * `group measure` and `verify --rebuild` read this image's program from its last layer. That small layer stays
- * uncompressed, because neither Node 20 nor the plugin of release 9 can read Zstandard.
+ * uncompressed, because a voter's plugin of release 10 may run on a Node without Zstandard.
  */
 const MEASURED = 'scs-enclave-sidecar';
 

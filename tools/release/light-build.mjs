@@ -1,12 +1,12 @@
 /**
  * Builds the kubectl plugin: `node tools/release/light-build.mjs [FILE]`. If the clone has no npm
  * packages yet, this script fetches only the packages that the build needs, and removes them
- * afterwards. FILE is another name for the plugin in cli/build. This script must run on Node 20.
+ * afterwards. FILE is another name for the plugin in cli/build.
  */
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { fetchPackage } from '../scripts/host/npm-package.mjs';
+import { unmet } from '../scripts/host/needs.mjs';
 import { installPart, npmInstall, withPackagesLock } from '../scripts/host/packages.mjs';
 
 const clone = join(import.meta.dirname, '../..');
@@ -36,27 +36,17 @@ const fetchPackages = () => {
   return installPart(['cli'], { dependencies: bundler, flags: ['--omit=optional'] });
 };
 
-/**
- * Returns the path of a Node that can run the build, which is written in TypeScript. If this Node
- * is too old, fetches the version that is pinned for a release's executables.
- */
-const builder = () => {
-  if (import.meta.main && process.features.typescript) return process.execPath;
-  const pins = read('tools/release/pins.json');
-  const name = Object.keys(pins).find((one) => one.endsWith(`-${process.platform}-${process.arch}`));
-  if (!name) throw new Error(`On this platform, the build needs Node 24.2 or later; this is ${process.version}.`);
-  const folder = step('fetching Node 24 for the build', () => fetchPackage(name, pins[name], join(modules, '.cache')));
-  return join(folder, 'bin/node');
-};
+// An install from a git URL comes here without make's check.
+const obstacle = unmet('node');
+if (obstacle) throw new Error(obstacle);
 
 const [file] = process.argv.slice(2);
 await withPackagesLock(async () => {
   const isBare = !fs.existsSync(join(modules, 'esbuild'));
   try {
     if (isBare) await step('fetching the packages that the build needs', fetchPackages);
-    const node = builder();
     const args = [join(clone, 'cli/build.ts'), ...(file ? [file] : [])];
-    step('building the plugin and the library', () => execFileSync(node, args, { stdio: 'inherit' }));
+    step('building the plugin and the library', () => execFileSync(process.execPath, args, { stdio: 'inherit' }));
     // The plugin finds DuckDB in a whole checkout. A package from a git URL has to carry it, because
     // npm drops that package's dependencies in a global install.
     const duckdb = `@duckdb/node-bindings@${read('cli/package.json').devDependencies['@duckdb/node-api']}`;

@@ -17,7 +17,7 @@ runs:
   steps:
     - uses: actions/setup-node@v5
       with:
-        node-version: 20
+        node-version: 26
     - uses: actions/cache@v4
       with:
         path: |

@@ -9,7 +9,7 @@ const itemsOf = (vector: DuckDBVector): unknown =>
  * 20 can't do that, and leaves it to the garbage collector.
  */
 const free = (view: unknown): void => {
-  if (ArrayBuffer.isView(view) && view.buffer instanceof ArrayBuffer) view.buffer.transfer?.(0);
+  if (ArrayBuffer.isView(view) && view.buffer instanceof ArrayBuffer) view.buffer.transfer(0);
 };
 
 /** Passes a chunk's vectors to `take`, and frees them. */

@@ -92,7 +92,7 @@ export const startCoupons = async ({ cluster, kubectl }: DemoScenario): Promise<
       containers: [
         {
           name: 'coupons',
-          image: 'scs.local/node:24',
+          image: 'scs.local/node:26',
           imagePullPolicy: 'Never',
           args: ['-e', SERVE],
           env: [{ name: 'TLS', value: '/tls' }],

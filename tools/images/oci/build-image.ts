@@ -128,7 +128,7 @@ export const bundleTogether = async (
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node24',
+    target: 'node26',
     legalComments: 'none',
     logLevel: 'silent',
     banner: { js: banner },

@@ -19,7 +19,7 @@ const isAtLeast = (version, major, minor) => {
 
 const node = () => {
   const version = process.versions.node;
-  if (!isAtLeast(version, 20, 16)) return `Node is at version ${version}. Install Node 20.16 or later, with npm.`;
+  if (!isAtLeast(version, 26, 0)) return `Node is at version ${version}. Install Node 26 or later, with npm.`;
 };
 
 const python = (minor = 0) => {

@@ -69,7 +69,7 @@ const make = (command: string, machine: Machine): string => {
 const kindWith = (clusters: string): Machine => ({ programs: { unshare: 'exit 1', kind: `printf '${clusters}'` } });
 
 test.each<[command: string, reason: string, machine: Machine]>([
-  ['plugin', 'Node is at version 20.9.0', { node: '20.9.0' }],
+  ['plugin', 'Node is at version 24.21.0', { node: '24.21.0' }],
   ['demo', 'this is darwin on arm64', MAC],
   ['release', 'this is linux on arm64', { arch: 'arm64' }],
   ['tour SCS_PODS=containers', 'Unset SCS_PODS', UNPRIVILEGED],

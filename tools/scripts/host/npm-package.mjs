@@ -1,4 +1,3 @@
-// This is JavaScript, because an install from a git URL runs it on Node 20.
 import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';

@@ -10,7 +10,7 @@ type Need = Parameters<typeof unmet>[0];
 const NEEDS: readonly (readonly [Need, files: string])[] = [
   // Kubernetes, Helm, the images' libraries and Debian's packages are pinned for this platform.
   ['linux-x64', '{test/{integration,e2e,group,kata},tools/{cluster,images}}/**'],
-  // These run Node 20 and a wheel that were built for it.
+  // These run an executable and a wheel that were built for it.
   ['linux-x64', '{cli/build,packages/python/tests/install}{,.long}.test.ts'],
   // These test the images, and what only a kubelet enforces.
   ['containers', 'test/e2e/**/*.long.test.ts'],

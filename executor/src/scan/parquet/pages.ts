@@ -106,8 +106,8 @@ export class PageReader {
         visitor.codes(this.#readDataPage(chunk, page, content, visitor), first);
         first += count;
       }
-      // Freed at once, a page's memory serves the next one too. Node 20 lacks `transfer`.
-      if (isCompressed && page.bytes.buffer instanceof ArrayBuffer) page.bytes.buffer.transfer?.(0);
+      // Freed at once, a page's memory serves the next one too.
+      if (isCompressed && page.bytes.buffer instanceof ArrayBuffer) page.bytes.buffer.transfer(0);
     }
   }
 

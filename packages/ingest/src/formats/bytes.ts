@@ -34,7 +34,7 @@ export const openBytes = async (place: FilePlace): Promise<FileBytes & AsyncDisp
  */
 export const release = ({ buffer, length }: Uint8Array): void => {
   // A small Buffer shares its memory with others.
-  if (length >= Buffer.poolSize && buffer instanceof ArrayBuffer) buffer.transfer?.(0);
+  if (length >= Buffer.poolSize && buffer instanceof ArrayBuffer) buffer.transfer(0);
 };
 
 /** Yields the bytes from `start` up to `end`, which is excluded. */

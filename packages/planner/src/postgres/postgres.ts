@@ -2,7 +2,6 @@
  * PostgreSQL inside this process: its parser, and PGlite for everything that needs no private row.
  * The packages load on first use, so other commands don't pay for them. All calls are synchronous.
  */
-// Node 20 gets Zstandard from the bundle, and only the default export shows it.
 import zlib from 'node:zlib';
 import type { Node, RawStmt, ScanToken } from 'libpg-query';
 import { postgresFile, type PostgresFile } from '../../postgres-files.ts';
