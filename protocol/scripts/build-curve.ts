@@ -10,7 +10,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
-const RUST = '1.96.0';
+const RUST = '1.100.1';
 const TARGET = 'wasm32-unknown-unknown';
 const crate = join(import.meta.dirname, '../curve');
 const committed = join(import.meta.dirname, '../src/task/masked-sums/curve-module.ts');

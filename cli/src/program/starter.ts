@@ -69,14 +69,14 @@ fn judge(purchases: &[Purchase], [least_coffees]: [i32; 1]) -> [i32; 2] {
     if coffees >= least_coffees { [1, weeks] } else { [0, 0] }
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub static mut input: [Purchase; MAX_RECORDS] = [Purchase { day: 0, group: 0 }; MAX_RECORDS];
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub static mut output: [i32; 2] = [0; 2];
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub static mut parameters: [i32; 1] = [0];
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub extern "C" fn run(records: usize) {
     // There is one thread, and the host has written that many records.
     unsafe { output = judge(core::slice::from_raw_parts((&raw const input).cast(), records), parameters) }
@@ -90,7 +90,7 @@ fn panic(_: &core::panic::PanicInfo) -> ! {
 const CARGO = `[package]
 name = "program"
 version = "0.1.0"
-edition = "2021"
+edition = "2024"
 
 [lib]
 crate-type = ["cdylib"]
@@ -152,7 +152,7 @@ export const starters: ReadonlyMap<string, Starter> = new Map<string, Starter>([
   [
     'rust',
     {
-      needs: 'Rust 1.82 or later (rustup target add wasm32-unknown-unknown)',
+      needs: 'Rust 1.100 or later (rustup target add wasm32-unknown-unknown)',
       build: 'cargo build --release',
       module: 'target/wasm32-unknown-unknown/release/program.wasm',
       files: { 'src/lib.rs': RUST, 'Cargo.toml': CARGO, '.cargo/config.toml': CARGO_CONFIG },

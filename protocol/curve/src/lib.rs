@@ -90,7 +90,7 @@ fn multiples(numbers: &[u8], bits: usize, generators: &[RistrettoPoint]) -> Opti
 }
 
 /// The address at which the caller writes `length` bytes of input.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub extern "C" fn room(length: usize) -> *mut u8 {
     ROOM.with_borrow_mut(|room| {
         room.resize(length, 0);
@@ -99,7 +99,7 @@ pub extern "C" fn room(length: usize) -> *mut u8 {
 }
 
 /// Input: 64 uniform bytes for each further generator.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub extern "C" fn extend() {
     ROOM.with_borrow(|room| {
         let (seeds, _) = room.as_chunks();
@@ -109,7 +109,7 @@ pub extern "C" fn extend() {
 }
 
 /// Input: the blinding, then the numbers.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub extern "C" fn commit(bits: usize) -> bool {
     answer(|input| {
         let (blinding, numbers) = input.split_at(32);
@@ -119,13 +119,13 @@ pub extern "C" fn commit(bits: usize) -> bool {
 }
 
 /// Input: one point or more.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub extern "C" fn add() -> bool {
     answer(|input| input.chunks_exact(32).map(point).sum())
 }
 
 /// Input: a scalar, then a point.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub extern "C" fn multiply() -> bool {
     answer(|input| Some(scalar(&input[..32])? * point(&input[32..])?))
 }
