@@ -63,7 +63,7 @@ const usersOfSpecQuery = [
   '^protocol/src/rules/(index|classes/query)\\.ts$',
   '^executor/src/jobs\\.ts$',
   '^packages/client/src/(session|entry-points/query)\\.ts$',
-  '^packages/client/src/(printing/print-result|submit/(expected-error|resolve-task)|status/task-summary)\\.ts$',
+  '^packages/client/src/(printing/read-result|submit/(expected-error|resolve-task)|status/task-summary)\\.ts$',
   '^packages/console/src/(console|result-view)\\.ts$',
   // An audience's size has the form and the noise of such a query's count.
   '^packages/trial/src/audience\\.ts$',

@@ -17,7 +17,7 @@ import type {
   SimpleTransaction,
   UserTransactionResponse,
 } from '@aptos-labs/ts-sdk';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { publishPackage } from '../testing/publish-package.ts';
 import { DevnetApiError } from './api-error.ts';
@@ -242,7 +242,7 @@ describe('a transaction that has no place is refused', () => {
       }
     };
     const { submit, simulate } = devnet.chain;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(body.length - 1), fc.integer({ min: 1, max: 255 }), fc.nat(3), (at, turn, cut) => {
         const bad = Uint8Array.from(body, (byte, i) => (i === at ? byte ^ turn : byte)).subarray(0, body.length - cut);
         expect(outcome(submit, bad)).toBe('refused');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { countEpsilon, epsilonShare, type Plan, type PlanCompute, type PlanProgram } from '@scs/protocol/plan';
 import { commitTo, encodeTaskResult, verifyResultOpening, withOpening } from '@scs/protocol/task';
@@ -54,8 +54,8 @@ test('S5: the sum decides, cell by cell, not any one Vault', () => {
   });
 });
 
-test('M2: the order of the slices does not matter', () => {
-  fc.assert(
+test('M2: the order of the slices does not matter', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.array(fc.bigInt(-1000n, 1000n), { minLength: 3, maxLength: 3 }), { minLength: 1 }),
       (all) => {

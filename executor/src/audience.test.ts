@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import type { Plan } from '@scs/protocol/plan';
@@ -49,7 +49,7 @@ test('T1: a bit for each eligible subject in ascending order, whatever order the
 
 test('T1: as many as are counted', () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.nat(20)),
       fc.array(fc.nat(20)),
       fc.uniqueArray(fc.nat(20), { minLength: 1 }),

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import { outputLength, outputParts, type Plan, type PlanMeasure } from '@scs/protocol/plan';
@@ -139,7 +139,7 @@ test('X3: equals the plain reading of the plan, in any order of rows and by any 
     grid.map((values) => quantile(values)),
   );
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(
         fc.tuple(subject, age, small, number).map((r) => row(...r)),
         { minLength: 1, maxLength: 30 },

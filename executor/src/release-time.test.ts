@@ -1,6 +1,6 @@
 /** The executor answers at a padded time (rule B4). No test here reads a real clock. */
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { programMs, type Plan } from '@scs/protocol/plan';
 import type { Expression } from '@scs/protocol/sql';
@@ -148,9 +148,9 @@ test('B4: an overrun goes to a doubling, is counted, and still gives the answer'
   expect(late.atMs / atMs).toBeCloseTo(4);
 });
 
-test('B4: work of any length ends in one of a few classes, and none is before its end', () => {
+test('B4: work of any length ends in one of a few classes, and none is before its end', async () => {
   const ms = fc.integer({ min: 1, max: 1e6 });
-  fc.assert(
+  await fc.assert(
     fc.property(ms, ms, ms, (publicMs, busyMs, windowMs) => {
       const classes = [0.75 * windowMs, ...Array.from({ length: 21 }, (_, i) => publicMs * 2 ** i)];
       const atMs = releaseMs(publicMs, busyMs, windowMs);
@@ -172,13 +172,13 @@ test('B4: a plan that memory splits is held for each reading of the files, whate
   expect(await released(plan, many, { memoryBytes, busyMs: split.atMs - 1 })).toEqual(split);
 });
 
-test('B4: the cost holds however the records are spread among the people', () => {
+test('B4: the cost holds however the records are spread among the people', async () => {
   const costs = fc.constantFrom<(records: number) => number>(
     (n) => 50 + n * Math.ceil(Math.log2(n + 1)),
     (n) => Math.min(n * Math.min(n, 64), 9_000),
     (n) => 3 * n + 40 * Math.min(n, 12),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(costs, fc.array(fc.oneof(fc.nat(3), fc.nat(500)), { minLength: 1 }), (costAt, people) => {
       const sizes = { subjects: people.length, records: people.reduce((a, b) => a + b) };
       const total = people.map(costAt).reduce((a, b) => a + b);

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import { hashGroup, semanticHashKey } from '@scs/protocol/catalogue';
@@ -185,7 +185,7 @@ describe('counting', () => {
   );
   test('X3: equals the plain reading of the plan', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(
           fc.tuple(subject, day, value, value).map((r) => row(...r)),
           { minLength: 1, maxLength: 30 },

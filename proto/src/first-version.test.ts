@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { firstVersion } from './first-version.ts';
 
@@ -13,7 +13,7 @@ const search = async (happened: bigint, oldest: bigint, newest: bigint) => {
 
 test('P4: the first version is found, or that the node has forgotten it; no version outside its window is asked for', () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.bigInt(0n, 10n ** 12n),
       fc.bigInt(0n, 10n ** 8n),
       fc.bigInt(0n, 10n ** 8n),

@@ -3,7 +3,7 @@
  * model, in two browsers.
  */
 import { mkdir, rm, writeFile } from 'node:fs/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll, expect, test } from 'vitest';
 import type { Choices } from '@scs/console/internal/api.ts';
 import { parseSym } from '@scs/protocol/core';
@@ -181,6 +181,6 @@ const anyTurn = fc.oneof<fc.Arbitrary<Turn>[]>(
   fc.record({ does: fc.constantFrom('undo', 'reload', 'back') }),
   fc.constant('other browser'),
 );
-const sequences = fc.sample(fc.array(anyTurn, { minLength: STEPS, maxLength: STEPS }), { numRuns: SEQUENCES });
+const sequences = await fc.sample(fc.array(anyTurn, { minLength: STEPS, maxLength: STEPS }), { numRuns: SEQUENCES });
 
 test.each(sequences.map((turns) => ({ turns })))('seeded sequence %#', ({ turns }) => expectModelAlong(turns));

@@ -4,7 +4,7 @@
  */
 import { X509Certificate } from 'node:crypto';
 import { QuoteVerifier, type Collateral } from '@phala/dcap-qvl';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { guestOf, STRICT, parseTdxQuote, type Attestation } from '@scs/protocol/attestation';
 import { fromHex } from '@scs/protocol/core';
@@ -114,10 +114,10 @@ test.each<[string, TdxChanges, Verdict]>([
   ]),
 ])('A5: both verifiers agree on %s', (_, changes, verdict) => expect(verdicts(changes)).toEqual([verdict, verdict]));
 
-test('A5: both verifiers rate any mix of versions alike', () => {
+test('A5: both verifiers rate any mix of versions alike', async () => {
   const svn = fc.integer({ min: 2, max: 7 });
   const versions = fc.record({ sgx: svn, pce: svn, module: svn, major: fc.nat(1), tdx: svn, qe: svn });
-  fc.assert(
+  await fc.assert(
     fc.property(versions, ({ sgx, pce, module, major, tdx, qe }) => {
       const body = { 0: `0${module}0${major}0${tdx}` };
       const [ours, theirs] = verdicts({ svn: sgx, pceSvn: pce, body, qeReport: { 258: `0${qe}` } });

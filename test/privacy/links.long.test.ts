@@ -2,7 +2,7 @@
  * Real Vaults import a normalised shop with and without Ann. She leaves the files before any link
  * is resolved, so a link that let her change another person's rows would show (B7).
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Plan } from '@scs/protocol/plan';
 import type { VaultSpec } from '@scs/protocol/resources';
@@ -54,7 +54,7 @@ const shops = fc.record({
   lines: fc.array(fc.record({ order: fc.nat(22), product: fc.nat(4), quantity: fc.nat(12) }), { minLength: 200 }),
   imports: fc.shuffledSubarray(TABLES, { minLength: TABLES.length }),
 });
-const SHOPS = fc.sample(shops, { seed: 2026, numRuns: 3, unbiased: true });
+const SHOPS = await fc.sample(fc.noBias(shops), { seed: 2026, numRuns: 3 });
 
 /**
  * Only these people have their customer and orders. `keepsLines` leaves the others' lines behind.

@@ -2,7 +2,7 @@
  * A whole task reveals no more than the ledger charges (B4). A question takes a second, so the
  * short run asks one for each way through Vault and slice. exact.test.ts asks all of them.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LONG_RUN, soak } from '@scs/protocol/testing/long-run.ts';
 import { faults, ROOM } from './faults.ts';
@@ -28,11 +28,11 @@ import {
 } from './questions.ts';
 
 const SEED = 2026;
-const some = <T>(of: fc.Arbitrary<T>, numRuns: number): readonly T[] => fc.sample(of, { seed: SEED, numRuns });
-const pairOf = (kind: Neighbours['kind']): Neighbours => some(neighbours(kind, ROOM), 1)[0]!;
+const drawn = async <T>(of: fc.Arbitrary<T>): Promise<T> => (await fc.sample(of, { seed: SEED, numRuns: 1 }))[0]!;
+const pairOf = (kind: Neighbours['kind']): Promise<Neighbours> => drawn(neighbours(kind, ROOM));
 
-const asked = (...during: readonly SubjectEvent[]): readonly AuditQuestion[] =>
-  some(fc.tuple(...during.map(question)), 1)[0]!;
+const asked = (...during: readonly SubjectEvent[]): Promise<readonly AuditQuestion[]> =>
+  drawn(fc.tuple(...during.map(question)));
 
 /** Only the long run has the cases after the first `count`. */
 const firstOf = <T>(count: number, cases: readonly T[]): readonly T[] =>
@@ -89,17 +89,17 @@ if (LONG_RUN)
   test.each<[Neighbours['kind'], readonly AuditQuestion[]]>([
     // A slice that runs while Ann revokes runs again if she is in it:
     // docs/concepts/threat-model.md.
-    ['no records', asked('revokes before', 'nothing', 'nothing', 'nothing')],
+    ['no records', await asked('revokes before', 'nothing', 'nothing', 'nothing')],
     [
       'other values',
       [
         ...programs,
         ...revoking,
-        ...asked('nothing', 'revokes before', 'nothing', 'revokes meanwhile', 'nothing', events[3]),
+        ...(await asked('nothing', 'revokes before', 'nothing', 'revokes meanwhile', 'nothing', events[3])),
       ],
     ],
   ])('B4: nothing tells whether Ann has %s', async (kind, questions) => {
-    expect((await audit(pairOf(kind), questions)).leak).toBeUndefined();
+    expect((await audit(await pairOf(kind), questions)).leak).toBeUndefined();
   });
 
 /** Ann's records use every record name. Each of the others has one record. */
@@ -155,7 +155,7 @@ if (LONG_RUN)
 
 if (LONG_RUN)
   test('B4: generated SQL reports do the same work, whichever records satisfy their conditions', async () => {
-    const pair = pairOf('other values');
+    const pair = await pairOf('other values');
     const swapped: Record<string, string> = { COFFEE: 'TEAS', TEAS: 'SOAP', SOAP: 'COFFEE' };
     const other = pair.sides[0].map((record) =>
       record.subject === ANN

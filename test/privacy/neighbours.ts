@@ -3,7 +3,7 @@
  * docs/design/noise.md, "Auditing the privacy loss"). All their output must be equal, except for the noised numbers and
  * a noised threshold. Those may distinguish the two by no more than the ledger charged that person.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { excess } from './excess.ts';
 import { neighbours, type Neighbours } from '@scs/executor/testing/people.ts';
 import { reports, story, type AuditQuestion } from './questions.ts';
@@ -87,10 +87,10 @@ const PEOPLE = [1, 12, 60] as const;
 export const leakAmong = async (pairs: number): Promise<string | undefined> => {
   for (let seed = 1; seed <= pairs; seed++) {
     const kind = seed % 2 === 0 ? 'no records' : 'other values';
-    const one = <T>(of: fc.Arbitrary<T>): T => fc.sample(of, { seed, numRuns: 1 })[0]!;
-    const { leak } = await audit(one(neighbours(kind, PEOPLE[seed % PEOPLE.length]!)), [
+    const one = async <T>(of: fc.Arbitrary<T>): Promise<T> => (await fc.sample(of, { seed, numRuns: 1 }))[0]!;
+    const { leak } = await audit(await one(neighbours(kind, PEOPLE[seed % PEOPLE.length]!)), [
       ...(kind === 'no records' ? reports(QUESTIONS, 1000 * seed) : []),
-      ...one(story(kind === 'other values', QUESTIONS)),
+      ...(await one(story(kind === 'other values', QUESTIONS))),
     ]);
     if (leak !== undefined) return `seed ${seed}: ${leak}`;
   }

@@ -3,7 +3,7 @@
  * Any task that the masters admit is a question. To add one, add a row to `everyClass`, or
  * to `everyKindOfReport`.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Measure, Predicate, Query } from '@scs/protocol/resources';
 import { outputSize, tableOf, type Dimension, type SqlPlan } from '@scs/protocol/sql';

@@ -4,5 +4,5 @@ import { FIRST_DAY, runPilot, stepsOfYear } from './year/run.ts';
 
 const seed = Number(process.env['SCS_SEED'] ?? 1);
 
-test(`M4, I2, B8: a pilot answers after every fault of a year, and keeps its promises (seed ${seed})`, () =>
-  expect(runPilot(FIRST_DAY, stepsOfYear(seed))).resolves.toBeUndefined());
+test(`M4, I2, B8: a pilot answers after every fault of a year, and keeps its promises (seed ${seed})`, async () =>
+  expect(runPilot(FIRST_DAY, await stepsOfYear(seed))).resolves.toBeUndefined());

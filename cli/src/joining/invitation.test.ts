@@ -2,7 +2,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { encodeGenesis, genesisDigest } from '@scs/protocol/governance';
 import { decodeGenesisFile, encodeGenesisFile } from '@scs/protocol/log';
@@ -103,13 +103,9 @@ describe('P5: after master 1 was replaced', () => {
 
 test('no character can be changed unnoticed', () =>
   fc.assert(
-    fc.asyncProperty(
-      fc.oneof(fc.nat(250), fc.nat(TEXT.length - 1)),
-      fc.constantFrom('0', 'a', '"', '}'),
-      async (at, to) => {
-        fc.pre(TEXT[at] !== to);
-        const altered = TEXT.slice(0, at) + to + TEXT.slice(at + 1);
-        await expect(readInvitation(fileWith(altered))).rejects.toThrow('was altered');
-      },
-    ),
+    fc.property(fc.oneof(fc.nat(250), fc.nat(TEXT.length - 1)), fc.constantFrom('0', 'a', '"', '}'), async (at, to) => {
+      fc.pre(TEXT[at] !== to);
+      const altered = TEXT.slice(0, at) + to + TEXT.slice(at + 1);
+      await expect(readInvitation(fileWith(altered))).rejects.toThrow('was altered');
+    }),
   ));

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeEach, expect, test } from 'vitest';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { TDX_ROOT } from '@scs/protocol/testing/enclaves/tdx.ts';
@@ -71,7 +71,7 @@ if (LONG_RUN)
   test('a damaged archive is refused, or gives the true measurement', async () => {
     const file = at('dist/images/scs-enclave-sidecar.tar');
     const whole = readFileSync(file);
-    const damaged = fc.asyncProperty(fc.nat(whole.length - 1), fc.option(fc.nat(255)), async (place, byte) => {
+    const damaged = fc.property(fc.nat(whole.length - 1), fc.option(fc.nat(255)), async (place, byte) => {
       writeFileSync(file, byte === null ? whole.subarray(0, place) : whole.with(place, byte));
       const { code, out, err } = await measure();
       expect(code === 0 ? out : err).toContain(code === 0 ? MEASUREMENT : '(ImageInvalid)');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { BcsError, BcsReader } from '../bcs-reader.ts';
 import { addressBytes, addressText, fromHex, hex, uleb128 } from '../bytes.ts';
@@ -57,8 +57,8 @@ const typed: fc.Arbitrary<{ type: MoveType; value: Json }> = fc
   .node.filter(({ type }) => !typeText(type).includes('Option<u8>'));
 
 describe('values', () => {
-  test('BCS and JSON are the same value', () => {
-    fc.assert(
+  test('BCS and JSON are the same value', async () => {
+    await fc.assert(
       fc.property(typed, ({ type, value }) => {
         const encoded = encodeValue(value, type, layouts);
         expect(decodeValue(encoded, type, layouts)).toEqual(value);
@@ -67,7 +67,7 @@ describe('values', () => {
     );
   });
 
-  test('random bytes decode or are refused, nothing else', () => {
+  test('random bytes decode or are refused, nothing else', async () => {
     const again = (random: Uint8Array, type: MoveType): string => {
       try {
         return hex(encodeValue(decodeValue(random, type, layouts), type, layouts));
@@ -75,7 +75,7 @@ describe('values', () => {
         return error instanceof BcsError ? 'refused' : `threw ${String(error)}`;
       }
     };
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), typed, (random, { type }) => {
         expect([hex(random), 'refused']).toContain(again(random, type));
       }),
@@ -96,8 +96,8 @@ describe('values', () => {
 });
 
 describe('types', () => {
-  test('text and BCS are the same type', () => {
-    fc.assert(
+  test('text and BCS are the same type', async () => {
+    await fc.assert(
       fc.property(typed, ({ type }) => {
         expect(parseType(typeText(type))).toEqual(type);
         const reader = new BcsReader(typeTagBytes(type));
@@ -129,8 +129,8 @@ describe('types', () => {
 });
 
 describe('bytes', () => {
-  test('lengths are canonical', () => {
-    fc.assert(
+  test('lengths are canonical', async () => {
+    await fc.assert(
       fc.property(fc.nat(), (n) => {
         expect(new BcsReader(uleb128(n)).uleb128()).toBe(n);
       }),
@@ -140,8 +140,8 @@ describe('bytes', () => {
     expect(() => new BcsReader(uleb128(2 ** 31)).vector(() => 0)).toThrow(BcsError);
   });
 
-  test('addresses and hex', () => {
-    fc.assert(
+  test('addresses and hex', async () => {
+    await fc.assert(
       fc.property(address, (text) => {
         expect(addressText(addressBytes(text) ?? new Uint8Array())).toBe(text);
       }),

@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { attestationFault, reportData } from '@scs/protocol/attestation';
 import { fromHex, hex } from '@scs/protocol/core';
@@ -197,8 +197,8 @@ describe('configfs-tsm', () => {
     );
   });
 
-  test('the certificate table: whatever the bytes, nothing outside of it is read', () => {
-    fc.assert(
+  test('the certificate table: whatever the bytes, nothing outside of it is read', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         const { vcek, ask } = certificateTable(bytes);
         for (const found of [vcek, ask]) expect((found?.length ?? 0) <= bytes.length).toBe(true);

@@ -1,6 +1,6 @@
 /** The slices' pseudonyms and the joiner, held against a plain join of the same rows. */
 import { createDecipheriv, randomBytes } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { circuitOf, formatDay, outputVectors, rowLayout, unitsOf, type JoinPlan } from '@scs/protocol/sql';
 import { joinRowBytes, joinSideBytes, joinSizeClass, rangeCapacity } from '@scs/protocol/task';
@@ -57,7 +57,7 @@ test('J3: two to eight Vaults give what their pooled rows give, whatever the key
   const brands = fc.uniqueArray(member, { selector: (one) => one.identifier, size: 'medium' });
   const shops = fc.array(fc.array(shopper, { maxLength: 20, size: 'max' }), { minLength: 1, maxLength: 7 });
   const keys = fc.uint8Array({ minLength: 32, maxLength: 32 });
-  const property = fc.asyncProperty(brands, shops, fc.nat(4), keys, async (brand, shoppers, bits, pseudonymKey) => {
+  const property = fc.property(brands, shops, fc.nat(4), keys, async (brand, shoppers, bits, pseudonymKey) => {
     const contacts = brand.map((one) => ({
       ...one,
       groups: [{ contact_day: day(one.contact), campaign: one.campaign }],

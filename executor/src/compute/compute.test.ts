@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import {
   MISSING,
@@ -141,7 +141,7 @@ describe('built-in programs', () => {
       values: fc.subarray(['tea', 'wine', '900', '-5']),
     });
     const range = fc.record({ op: fc.constant('range'), column: fc.constant('cents'), below: fc.nat(999) });
-    const wheres = fc.sample(
+    const wheres = await fc.sample(
       fc.array(fc.array(fc.oneof(listing, listing, range), { minLength: 1, maxLength: 2 }), { maxLength: 2 }),
       {
         numRuns: 16,

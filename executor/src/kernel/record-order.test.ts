@@ -1,5 +1,5 @@
 /** Operators that try to see the order of the files. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { sum } from '@scs/protocol/testing/sql/sql.ts';
 import { Batch, batchBytes, newMemory } from './batch.ts';
@@ -190,9 +190,9 @@ const compiled = (operator: Operator) => {
 
 test.each(Object.entries({ ...SEEING, ...BLIND }))(
   'B7, X3: an operator that %s gives the same total in any order, whoever else is there',
-  (_, operator) => {
+  async (_, operator) => {
     const { run } = compiled(operator);
-    fc.assert(
+    await fc.assert(
       fc.property(twoOrders, ([file, shuffled]) => {
         const ownOf = (one: number): bigint => run(shuffled.filter(({ person }) => person === one)).added;
         expect(run(shuffled)).toEqual(run(file));

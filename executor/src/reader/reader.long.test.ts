@@ -5,7 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32, deflateSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import sharp from 'sharp';
 import { expect, onTestFinished, test } from 'vitest';
 import { READING_LIMITS, ReceiptReading } from '@scs/protocol/task';
@@ -100,10 +100,9 @@ test('a file with changed bytes gives whole pages or is refused', async () => {
     )),
   ];
   for (const file of files)
-    for (const [at, byte] of fc.sample(fc.tuple(fc.nat(Math.min(600, file.length - 1)), fc.nat(255)), {
+    for (const [at, byte] of await fc.sample(fc.noBias(fc.tuple(fc.nat(Math.min(600, file.length - 1)), fc.nat(255))), {
       seed: 1,
       numRuns: 8,
-      unbiased: true,
     }))
       try {
         for await (const { width, height, grey } of pagesOf(Buffer.from(file.with(at, byte))))

@@ -1,5 +1,5 @@
 /** The rules, on text that needs no reading. In the tables `|` ends a row. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ReceiptReading, RELIABLE_CONFIDENCE } from '@scs/protocol/task';
 import { aMadeUpReceipt } from '../testing/made-up-receipts.ts';
@@ -117,13 +117,13 @@ test.each([
   expect(read(...pages)).toMatchObject({ kind: 'no_receipt', message: expect.stringContaining(words) }),
 );
 
-test('any text gives a reading that the schema takes', () => {
+test('any text gives a reading that the schema takes', async () => {
   const unit = fc.constantFrom(
     ...'|,|,|Total ,Tax ,Cash ,Promo ,Tea, ,-,.,0,999,4.50,0 x ,1/2/26,23:59pm,¥,𠮷'.split(','),
     ',',
     'a'.repeat(199),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit, maxLength: 60, size: 'max' }), (text) => void ReceiptReading.parse(read(text))),
     { seed: 1, numRuns: 200 },
   );

@@ -1,5 +1,5 @@
 import { DuckDBInstance } from '@duckdb/node-api';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { canSeek, MAX_TEXT_CHARACTERS } from '@scs/protocol/sql';
 import { BILLIONTHS_OFFSET, type TextStep, type TextView } from '../kernel/columns.ts';
@@ -32,12 +32,14 @@ test('B4: no stored text fails a chain of functions, or outgrows its room', asyn
     database.closeSync();
     instance.closeSync();
   });
-  const texts = fc.sample(aText, { numRuns: 100, seed: 1 }).map((text) => `('${Buffer.from(text).toString('hex')}')`);
+  const texts = (await fc.sample(aText, { numRuns: 100, seed: 1 })).map(
+    (text) => `('${Buffer.from(text).toString('hex')}')`,
+  );
   await database.run(`CREATE TABLE r AS SELECT repeat(decode(unhex(bytes)), times) AS code
     FROM (VALUES ${texts.join()}) t(bytes), (VALUES (1), (200)) n(times)`);
 
   await fc.assert(
-    fc.asyncProperty(fc.array(aStep, { maxLength: 3 }), async (steps) => {
+    fc.property(fc.array(aStep, { maxLength: 3 }), async (steps) => {
       const sql = new ColumnSql('salt');
       const text = sql.textOf('code', steps);
       const views = VIEWS.map((view) => `max(${sql.view(text, view)})`);
@@ -55,7 +57,7 @@ test('B4: a text gives the number that it spells, and none fails', async () => {
     instance.closeSync();
   });
   const unit = fc.constantFrom('0', '7', '999999999', '000000000', '.', '-', '+', 'e', ' ', ',');
-  const texts = fc.sample(fc.string({ unit, maxLength: 6 }), { numRuns: 20_000, seed: 1 });
+  const texts = await fc.sample(fc.string({ unit, maxLength: 6 }), { numRuns: 20_000, seed: 1 });
   const views = (['units', 'billionths'] as const).map((kind) => new ColumnSql('').view('text', { kind }));
   const found = await database.runAndReadAll(`SELECT ${views.join()} FROM unnest(string_split($1, '|')) t(text)`, [
     texts.join('|'),

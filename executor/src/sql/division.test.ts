@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { quotient, remainder, roundedQuotient } from './division.ts';
 import { lookUp } from './search.ts';
@@ -26,13 +26,13 @@ test.each([
   [63, 63],
   [90, 30],
   [126, 90],
-])('X3: division of %i bits by %i is exact', (dividendBits, divisorBits) => {
+])('X3: division of %i bits by %i is exact', async (dividendBits, divisorBits) => {
   const [a, b] = [dividendBits, divisorBits].map((bits) => {
     const high = 2n ** BigInt(bits);
     return { low: -high, high: high - 1n };
   });
   const pairs = [
-    ...fc.sample(pairsOf(dividendBits, divisorBits - 1), { numRuns: 2_000, seed: 1 }),
+    ...(await fc.sample(pairsOf(dividendBits, divisorBits - 1), { numRuns: 2_000, seed: 1 })),
     ...[a!.low, 0n, a!.high].flatMap((x) => [b!.low, -1n, 1n, 3n, b!.high].map((y) => [x, y] as const)),
   ];
   const found = evaluated(pairs.length, (turn) => {

@@ -1,5 +1,5 @@
 /** Generated people and their purchases, in pairs of data sets that differ in one person. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** A record, with the fields of an import file. */
 export interface Purchase {

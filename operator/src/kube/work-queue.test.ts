@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
 import { memoryLogger } from '@scs/runtime/testing/loggers.ts';
@@ -87,7 +87,7 @@ describe('order and concurrency', () => {
       fc.constantFrom('a', 'b', 'c').map((key) => ({ end: key })),
     );
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 30 }), async (steps) => {
+      fc.property(fc.array(step, { maxLength: 30 }), async (steps) => {
         const { reconcile, letGo } = gate();
         const running = new Set<string>();
         const lastAsk = new Map<string, number>();

@@ -4,7 +4,7 @@
  */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { fromBinary, ScalarType, toBinary, create, type DescMessage } from '@bufbuild/protobuf';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import * as z from 'zod';
 import {
@@ -290,7 +290,7 @@ if (LONG_RUN)
     '$name: bent, it is refused as its callers expect, or is something else that is right',
     ({ right, read, refusals }) =>
       fc.assert(
-        fc.asyncProperty(kept(right), async (parts) => {
+        fc.property(kept(right), async (parts) => {
           try {
             await read(...parts);
           } catch (error) {

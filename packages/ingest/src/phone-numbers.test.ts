@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   getCountries,
   getCountryCallingCode,
@@ -24,10 +24,10 @@ test("each country's example is read as it is written at home and abroad", () =>
   }
 });
 
-test("the shortcuts give the library's number, and a number stays as it is", () => {
+test("the shortcuts give the library's number, and a number stays as it is", async () => {
   const codes = fc.constantFrom(...new Set(getCountries().map((country) => getCountryCallingCode(country))));
   const digits = fc.stringMatching(/^0?[1-9][0-9]{6,10}$/);
-  for (const [code, national, hasPlus] of fc.sample(fc.tuple(codes, digits, fc.boolean()), {
+  for (const [code, national, hasPlus] of await fc.sample(fc.tuple(codes, digits, fc.boolean()), {
     seed: 1,
     numRuns: 5000,
   })) {

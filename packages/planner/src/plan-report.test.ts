@@ -1,5 +1,5 @@
 /** Each refusal has a code, a place and advice. The tests of meaning are in test/sql. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import { termsOf } from '@scs/client/internal/sql/asking/budget-request.ts';
@@ -207,7 +207,7 @@ test('the sums of a mean or a ratio share their factor, and others do not', () =
   expect(factorsOf('stddev(spend)')).toEqual([undefined, 1, 1, 1]);
 });
 
-test('a statement with any word changed is planned or refused, and never crashes the planner', () => {
+test('a statement with any word changed is planned or refused, and never crashes the planner', async () => {
   const words =
     `WITH h AS ( SELECT subject , min ( purchase_day ) AS d , count ( * ) n FROM purchase WHERE ${YEAR} GROUP BY subject )
     SELECT date_trunc ( 'month' , d ) , avg ( CASE WHEN n > 2 THEN spend ELSE 0 END ) FROM purchase p JOIN h USING ( subject )
@@ -231,7 +231,7 @@ test('a statement with any word changed is planned or refused, and never crashes
     'LEFT JOIN',
     '(SELECT)',
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(words.length - 1), fc.constantFrom(...others, ...words), (at, word) => {
       try {
         plan(words.with(at, word).join(' '));

@@ -1,5 +1,5 @@
 import { createServer, validateHeaderValue } from 'node:http';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { close, listen } from '@scs/runtime';
 import { skippingClock } from '@scs/runtime/testing/fake-clock.ts';
@@ -32,9 +32,9 @@ test('the seventeenth cookie replaces the one that was set longest ago', () => {
   expect(cookies.header(0)?.replaceAll(/\W/g, '')).toBe('cdefghijklmnopaq');
 });
 
-test('any cookies give a valid header of at most 16', () => {
+test('any cookies give a valid header of at most 16', async () => {
   const line = fc.tuple(fc.string({ maxLength: 3 }), fc.oneof(fc.string(), fc.string({ unit: 'binary' })));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(line, { maxLength: 200, size: 'max' }), (pairs) => {
       const cookies = new Cookies();
       cookies.store(

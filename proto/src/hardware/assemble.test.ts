@@ -2,7 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { mkdtempDisposableSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Attestation } from '@scs/protocol/attestation';
 import { fromHex, utf8 } from '@scs/protocol/core';
@@ -53,8 +53,8 @@ test.each([
   expect(from(quoted, issues.flatMap(tdxFiles))?.collateral.slice(1, 3)).toEqual(issues[taken]!.collateral.slice(1, 3));
 });
 
-test('other files are neither evidence nor collateral', () => {
-  fc.assert(
+test('other files are neither evidence nor collateral', async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.uint8Array(), fc.json().map(utf8)), (junk) => {
       expect(assembleAttestation({ raw: junk, certificates: [] }, [])).toBeUndefined();
       expect(parseGuestEvidence(Buffer.from(junk).toString())).toBeUndefined();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { hex } from '../core/encoding/bytes.ts';
@@ -23,7 +23,7 @@ test("A2: no nonce makes a start report pass for a task's, not even the task's o
   }
 });
 
-test("A2: a rehearsal's first problem is the masters' verdict on the same guest", () => {
+test("A2: a rehearsal's first problem is the masters' verdict on the same guest", async () => {
   const fields = fc.record(
     {
       vmpl: fc.constant(1),
@@ -43,5 +43,5 @@ test("A2: a rehearsal's first problem is the masters' verdict on the same guest"
     const ofTask = attestSnp(machine, A_SLICE, MEASUREMENT, changed);
     expect(first).toBe(attestationFault(ofTask, A_SLICE, genesis, policy, AN_HOUR, member)?.problem);
   });
-  fc.assert(agrees, { numRuns: 40, examples: [[chip, {}]] });
+  await fc.assert(agrees, { numRuns: 40, examples: [[chip, {}]] });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LONG_RUN } from '../testing/long-run.ts';
 import { STRICT, attestationFault, guestOf } from './verify-attestation.ts';
@@ -164,8 +164,8 @@ if (LONG_RUN)
     expect([...text.keys()].filter((i) => problem({ ...good, collateral: altered(i) }) === undefined)).toEqual([]);
   });
 
-test('A5: quotes and lists that are cut and spliced never throw', () => {
-  fc.assert(
+test('A5: quotes and lists that are cut and spliced never throw', async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.nat(3000), fc.uint8Array({ minLength: 4, maxLength: 40 }), (at, cut, junk) => {
       const spliced = (raw: Uint8Array) => Uint8Array.from([...raw].toSpliced(at % raw.length, cut, ...junk));
       expect(problem({ ...good, report: hex(spliced(fromHex(good.report))) })).toBeDefined();

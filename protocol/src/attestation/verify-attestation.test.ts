@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { X509Certificate } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { makeChip, simulatedRoot } from '../testing/enclaves/simulated-chip.ts';
@@ -276,8 +276,8 @@ describe('SEV-SNP', () => {
 });
 
 describe('parsers', () => {
-  test('A5: a report has one spelling', () => {
-    fc.assert(
+  test('A5: a report has one spelling', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ minLength: SNP_REPORT_BYTES, maxLength: SNP_REPORT_BYTES }),
         fc.integer({ min: 0, max: 6 }),
@@ -300,8 +300,8 @@ describe('parsers', () => {
     );
   });
 
-  test('A5: arbitrary bytes never throw', () => {
-    fc.assert(
+  test('A5: arbitrary bytes never throw', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 2 * SNP_REPORT_BYTES }),
         fc.constantFrom('simulated', 'sev-snp', 'tdx'),

@@ -2,7 +2,7 @@
  * X1: a state is assembled from parts, each checked against the root, starting from an empty or a
  * different state.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { hex, utf8 } from './encoding/bytes.ts';
 import { MerkleMap } from './merkle.ts';
@@ -43,8 +43,8 @@ const fetched = (
 const names = fc.uniqueArray(fc.string({ minLength: 1, maxLength: 12 }), { maxLength: 60 });
 
 describe('X1: a state in parts', () => {
-  test('from any state to any other, in parts of any size', () => {
-    fc.assert(
+  test('from any state to any other, in parts of any size', async () => {
+    await fc.assert(
       fc.property(names, names, fc.integer({ min: 1, max: 2_000 }), (mine, theirs, most) => {
         const have = mapOf(mine, 'mine');
         const wanted = mapOf(theirs);
@@ -93,11 +93,11 @@ describe('X1: a state in parts', () => {
     expect(isPartOf(at('01'), '01', { kind: 'halves', left: at('010'), right: at('011') })).toBe(true);
     expect(isPartOf(EMPTY_PART, '01', { kind: 'entries', entries: [] })).toBe(true);
   });
-  test('entries have one spelling, and nothing else is one', () => {
+  test('entries have one spelling, and nothing else is one', async () => {
     const entries = [['a', utf8('1')] as const, ['ü', new Uint8Array(300)] as const];
     expect(decodeEntries(encodeEntries(entries))).toEqual(entries);
     expect(() => decodeEntries(Uint8Array.of(...encodeEntries(entries), 0))).toThrow('one spelling');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         let read;
         try {

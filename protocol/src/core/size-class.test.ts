@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { TaskResult } from '../task/evidence.ts';
 import { MAX_OUTPUT_VALUES } from '../plan/output-layout.ts';

@@ -1,5 +1,5 @@
 /** K6: a producer's earnings reveal nothing exact about other producers' subjects. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { dividendRate, noisedExcess, pointsOf } from './dividend-shares.ts';
 import { dividendShares } from '../testing/economy/dividend-shares.ts';

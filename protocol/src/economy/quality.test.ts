@@ -1,5 +1,5 @@
 /** Quality rewards (K4): exact and capped; and the overview's receipts as a story. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseSym } from '../core/amounts.ts';
 import { DEFAULT_ECONOMY } from './parameters.ts';

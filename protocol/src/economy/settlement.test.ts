@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { hex } from '../core/encoding/bytes.ts';
 import { sha3 } from '../core/encoding/hash.ts';
@@ -158,7 +158,7 @@ describe('K3: fee split', () => {
     ));
 });
 
-describe('P3: batch', () => {
+describe('P3: batch', async () => {
   test('K9: debits = credits + dividends + treasury, whatever the tasks', () =>
     fc.assert(
       fc.property(fc.array(settledTask, { minLength: 1, maxLength: 12 }), (tasks) => {
@@ -175,7 +175,7 @@ describe('P3: batch', () => {
       { numRuns: 50 },
     ));
 
-  const tasks = fc.sample(settledTask, { numRuns: 5, seed: 7 });
+  const tasks = await fc.sample(settledTask, { numRuns: 5, seed: 7 });
   const batch = buildBatch({ number: 1n, epoch: 1n, tasks });
   const many = Array.from({ length: BATCH_LIMITS.debits + 1 }, (_, i) => ({ account: address(i), amount: 1n }));
   test.each`

@@ -2,7 +2,7 @@
  * A policy states one limit for a year, and no vote or epoch gets round it (rule B1;
  * docs/design/budgets.md, "The yearly limit").
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { epsilonOfRho, largestRhoWithin } from '../privacy/accounting.ts';
 import { deltaOf } from '../privacy/privacy-loss.ts';
@@ -38,7 +38,7 @@ const setting = (privacy: Readonly<Record<string, string | number>>) => ({
 const STATING = setting({ 'yearlyLimit.epsilon': 5, 'yearlyLimit.shares.analytics': 10_000 });
 const recordIn = ({ state }: World) => state.must('policy', String(state.must('meta').policyVersion));
 
-test('B7: a limit gives the largest rho that keeps it', () => {
+test('B7: a limit gives the largest rho that keeps it', async () => {
   const property = fc.property(
     fc.bigInt(10_000n, 50_000_000n),
     fc.integer({ min: 3, max: 18 }),
@@ -48,7 +48,7 @@ test('B7: a limit gives the largest rho that keeps it', () => {
       return epsilonOfRho(rho, delta) <= epsilon && epsilonOfRho(rho + 1n, delta) > epsilon;
     },
   );
-  fc.assert(property, { seed: 45, numRuns: 30 });
+  await fc.assert(property, { seed: 45, numRuns: 30 });
 });
 
 describe('B2: under a yearly limit', () => {

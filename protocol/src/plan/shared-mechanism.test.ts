@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { resolveTerms } from '../rules/classes/task-classes.ts';
 import type { TaskResult } from '../task/evidence.ts';
@@ -20,10 +20,10 @@ const planOf = (task: ReturnType<typeof aTask>, overlapBound: number, sharedNois
   return { ...resolution.value.plan, overlapBound, sharedNoise };
 };
 
-test('B9: the honest shares cost a person in m Vaults no more than their charges, and hardly less', () => {
+test('B9: the honest shares cost a person in m Vaults no more than their charges, and hardly less', async () => {
   const epsilons = fc.constantFrom('0.003', '0.1', '0.5', '1', '8');
   const whole = (max: number) => fc.integer({ min: 1, max });
-  fc.assert(
+  await fc.assert(
     fc.property(epsilons, whole(3), whole(10), whole(990), (epsilon, cellsPerSubject, m, more) => {
       const task = aTask().asking({ measures: [...measures], cellsPerSubject });
       const plan = planOf(task.epsilon(epsilon), m, { honest: m + more });

@@ -4,7 +4,7 @@
  */
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { rhoOfEpsilon, type MicroEpsilon } from '../core/amounts.ts';
 import { epsilonOfRho, largestRhoWithin, orders, constantAt, roughConstantAt } from './accounting.ts';
@@ -57,8 +57,8 @@ test('B7: how much looser than an accountant that tracks RDP orders', () => {
   expect(figures(looser((row) => row.laplace.length > 0 && row.gaussian.length > 0))).toEqual(['0.15', '1.84']);
 });
 
-test('B5, B7: every edge rounds outward', () => {
-  fc.assert(
+test('B5, B7: every edge rounds outward', async () => {
+  await fc.assert(
     fc.property(
       fc.bigInt(1n, 50_000_000n),
       fc.bigInt(0n, 1_000_000n),
@@ -82,8 +82,8 @@ test('B5, B7: every edge rounds outward', () => {
     expect(() => epsilonOfRho(1n, bad)).toThrow(new RangeError('delta must lie between 0 and 1'));
 });
 
-test('B7: logarithms lie within their enclosure', () => {
-  fc.assert(
+test('B7: logarithms lie within their enclosure', async () => {
+  await fc.assert(
     fc.property(fc.bigInt(1n, 10n ** 15n), fc.bigInt(0n, 10n ** 15n), (bottom, more) => {
       const { low, high } = lnOf(bottom + more, bottom);
       expect(high - low).toBeLessThan(1n << 24n);
@@ -93,8 +93,8 @@ test('B7: logarithms lie within their enclosure', () => {
   );
 });
 
-test('B5, B7: the variance bought with an amount of rho costs that amount', () => {
-  fc.assert(
+test('B5, B7: the variance bought with an amount of rho costs that amount', async () => {
+  await fc.assert(
     fc.property(fc.bigInt(1n, 10n ** 6n), fc.bigInt(1n, 10n ** 6n), (bound, rho) => {
       expect(rhoOfGaussian(bound, gaussianVariance(bound, rho))).toBe(rho);
     }),

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
 import { digitThresholds } from './laplace.ts';
 import { DRAW_BITS } from './keyed-random.ts';
@@ -129,8 +129,8 @@ describe('B6: keyed', () => {
     `);
   });
 
-  test('B6: repeatable, and different for each index, seed and variance', () => {
-    fc.assert(
+  test('B6: repeatable, and different for each index, seed and variance', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), fc.nat(), (seed, index) => {
         const variance = { numerator: 1n << 80n, denominator: 3n };
         const value = discreteGaussian(seed, index, 1, variance);

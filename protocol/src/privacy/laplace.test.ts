@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { LONG_RUN } from '../testing/long-run.ts';
 import { digitsOf, digitThresholds, discreteLaplace, queryScale, type Scale } from './laplace.ts';
@@ -166,8 +166,8 @@ describe('B6: keyed', () => {
     );
   });
 
-  test('B6: repeatable, and different for each index, seed and scale', () => {
-    fc.assert(
+  test('B6: repeatable, and different for each index, seed and scale', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 32, maxLength: 32 }), fc.nat(), (seed, index) => {
         const scale = { numerator: 1n << 39n, denominator: 1n };
         const value = discreteLaplace(seed, index, scale);

@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { rhoOfEpsilon } from '../core/amounts.ts';
 import { hex } from '../core/encoding/bytes.ts';
@@ -18,10 +18,10 @@ const planAt = (epsilon: bigint): Parameters<typeof thresholdEpsilon>[0] => ({
   compute: { program: { kind: 'features', features: [] }, output: { kind: 'audience', bestPerMillion: 1 } },
 });
 
-test('T1: the selected are those who take part and lie above one threshold, and next to no noise gives the exact share', () => {
+test('T1: the selected are those who take part and lie above one threshold, and next to no noise gives the exact share', async () => {
   const score = fc.oneof(fc.integer({ min: -5, max: 5 }), fc.integer(), fc.constantFrom(-(2 ** 31), 2 ** 31 - 1));
   const subjects = fc.array(fc.record({ part: fc.nat(1), score }), { maxLength: 30, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(subjects, fc.integer({ min: 1, max: 1_000_000 }), fc.nat(), (all, best, run) => {
       const candidates = candidatesOf(
         all.map((one) => one.score),
@@ -71,8 +71,8 @@ test("B7: whether the submitter's own household is selected hardly depends on An
   expect(Math.abs(Math.log(free! / pushed!))).toBeLessThan(0.04);
 });
 
-test('B7: threshold and count together cost no more than the task is charged', () => {
-  fc.assert(
+test('B7: threshold and count together cost no more than the task is charged', async () => {
+  await fc.assert(
     fc.property(fc.bigInt(1n, 10_000_000n), (epsilon) => {
       const count = countEpsilon(planAt(epsilon));
       const threshold = thresholdEpsilon(planAt(epsilon));

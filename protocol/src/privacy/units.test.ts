@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, expectTypeOf, test } from 'vitest';
 import { epsilonOfRho, largestRhoWithin } from './accounting.ts';
 import { deltaOf, privacyLoss, type PrivacyLoss } from './privacy-loss.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseVaultChoice, vaultChoiceText } from './vault-choice.ts';
 
@@ -18,9 +18,9 @@ test.each([
   ['largest 2, largest 3', 'says "largest" once'],
 ])('C1: "%s" is no choice', (text, problem) => expect(() => parseVaultChoice(text)).toThrow(problem));
 
-test('any text is refused, or gives a choice whose own text gives it again', () => {
+test('any text is refused, or gives a choice whose own text gives it again', async () => {
   const word = fc.constantFrom('a/b', 'c/d', 'k=v', 'k', '=', '/', ',', ' ', 'largest ', '3', 'all', '\n', 'é');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(word, { maxLength: 7 }), (words) => {
       try {
         const choice = parseVaultChoice(words.join(''));

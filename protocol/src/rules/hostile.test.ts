@@ -219,8 +219,8 @@ const copyOf = (world: World): World => {
 const base = stages();
 
 describe('N1: no command that decodes makes the rules throw', () => {
-  test('bent honest commands, signed again by whom they are from, and all that follows from them', () => {
-    fc.assert(
+  test('bent honest commands, signed again by whom they are from, and all that follows from them', async () => {
+    await fc.assert(
       fc.property(
         fc.gen(),
         fc.integer({ min: 0, max: base.seeds.length - 1 }),

@@ -255,13 +255,13 @@ const leftAlone = (run: Run): void => {
 };
 
 describe('any interleaving of commands', () => {
-  test('B5, K2, T2, T3, T5, P3: locks, odometers, moves, deadlines and batches hold after every step', () => {
+  test('B5, K2, T2, T3, T5, P3: locks, odometers, moves, deadlines and batches hold after every step', async () => {
     let checked = 0;
     const counted = (run: Run, before: readonly TaskRecord[]): void => {
       check(run, before);
       checked += 1;
     };
-    fc.assert(
+    await fc.assert(
       fc.property(runs, (steps) => {
         played(steps, counted);
       }),
@@ -271,9 +271,9 @@ describe('any interleaving of commands', () => {
   });
 
   if (LONG_RUN)
-    test('T5: nothing is stuck: left alone, every task ends, nothing stays locked or reserved, and what was charged is settled', () => {
+    test('T5: nothing is stuck: left alone, every task ends, nothing stays locked or reserved, and what was charged is settled', async () => {
       const ended = new Map<string, number>();
-      fc.assert(
+      await fc.assert(
         fc.property(runs, (steps) => {
           const run = played(steps, () => undefined);
           leftAlone(run);
@@ -294,8 +294,8 @@ describe('any interleaving of commands', () => {
       expect(ended.get('completed')).toBeGreaterThan(10);
     });
 
-  test('X1, X2: replaying the blocks gives the same root, and the root does not depend on the order of writing', () => {
-    fc.assert(
+  test('X1, X2: replaying the blocks gives the same root, and the root does not depend on the order of writing', async () => {
+    await fc.assert(
       fc.property(runs, fc.integer(), (steps, seed) => {
         const { world } = played(steps, () => undefined);
         let state = initialState(genesis);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { column, planOf, scan, sum } from '../testing/sql/sql.ts';
 import { readAnswers, readCapped } from './answer.ts';
@@ -10,10 +10,10 @@ const cells = (count: number) => [
   { value: column('spend'), cells: Array.from({ length: count }, (_, i) => String(i)) },
 ];
 
-test('B7: the vectors together cost at most the rho of the task, and nearly all of it', () => {
+test('B7: the vectors together cost at most the rho of the task, and nearly all of it', async () => {
   const length = fc.constantFrom('0.000001', '1', '1.414214', '20000', '1000000000000000000');
   const sums = fc.array(fc.record({ length, weight: fc.integer({ min: 1, max: 1000 }) }), { maxLength: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(sums, fc.bigInt(10_000n, 10n ** 9n), (drawn, microRho) => {
       const plan = planOf(
         [scan('spend')],

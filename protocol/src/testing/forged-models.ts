@@ -1,5 +1,5 @@
 /** In a pilot, the aggregator's host can give the next round any list of parameters. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import { dot, range } from '../plan/models/fixed-point.ts';
 import { columnsOf, type FeatureRow, type PlanTraining } from '../plan/models/plan.ts';
@@ -45,9 +45,9 @@ const modelsOf = (training: PlanTraining, totals: (round: number, model: Model) 
   return models;
 };
 
-const expectEveryStepAccepted = (training: PlanTraining): void => {
+const expectEveryStepAccepted = async (training: PlanTraining): Promise<void> => {
   const anySum = fc.oneof(fc.constant(0n), fc.bigInt(-(2n ** 30n), 2n ** 36n), fc.bigInt(-(2n ** 126n), 2n ** 126n));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(anySum, { minLength: 1 }), (numbers) => {
       const totals = (round: number): bigint[] =>
         range(roundOf(training, round).length).map((i) => numbers[(i + round) % numbers.length]!);
@@ -70,17 +70,17 @@ const canStart = (training: PlanTraining, round: number, model: Model): boolean 
  * Tests both defences apart. No row fails under a model that is accepted. Under any other, a row
  * still can't throw, exceed the bound, or change what another row adds.
  */
-export const expectSafeUnderForgedModels = (training: PlanTraining): void => {
-  expectEveryStepAccepted(training);
+export const expectSafeUnderForgedModels = async (training: PlanTraining): Promise<void> => {
+  await expectEveryStepAccepted(training);
   const anyRow = fc.tuple(...columnsOf(training).map(({ most }) => fc.oneof(fc.constantFrom(0, most), fc.nat(most))));
-  const people = fc.sample(anyRow, { numRuns: 300, seed: 1 });
+  const people = await fc.sample(anyRow, { numRuns: 300, seed: 1 });
   const models = modelsOf(training, (round, model) => sumsOf(training, round, model, people).sums);
   expect(models.map((model, round) => acceptsModel(training, round, model))).toEqual(
     range(training.rounds).map(() => true),
   );
 
   const forgeries = fc.oneof(...models.map((real, round) => forgeriesOf(real).map((model) => ({ round, model }))));
-  fc.assert(
+  await fc.assert(
     fc.property(forgeries, fc.array(anyRow, { minLength: 4, maxLength: 6 }), ({ round, model }, rows) => {
       const isAccepted = acceptsModel(training, round, model);
       fc.pre(isAccepted || canStart(training, round, model));

@@ -3,7 +3,7 @@
  * steps of the masters' rules, in which enterprises change their Vaults' offers and replenishment
  * periods.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { aCatalogue, aGenesis, aPolicy, submitters, vaultNames } from './genesis.ts';
 import { anOffer, registerCommand } from './statements.ts';
 import { aTask } from './task.ts';

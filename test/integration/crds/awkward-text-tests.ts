@@ -1,5 +1,5 @@
 /** No text that a user or a file brings makes the API server refuse a write, or store something else. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { printYaml } from '@scs/client/core';
 import type { Cluster } from '@scs/operator/internal/kube/client.ts';
 import { setCondition } from '@scs/operator/internal/kube/conditions.ts';
@@ -47,25 +47,25 @@ const holdsFreeText = (schema: Schema | undefined): boolean =>
   (isFreeText(schema) ||
     [schema.items, schema.additionalProperties, ...Object.values(schema.properties ?? {})].some(holdsFreeText));
 
-const matching = ({ pattern, minLength = 0, maxLength = Infinity }: Schema): string => {
+const matching = async ({ pattern, minLength = 0, maxLength = Infinity }: Schema): Promise<string> => {
   const texts = fc.stringMatching(new RegExp(pattern!), { size: 'xsmall' });
   const fitting = texts.filter(({ length }) => length >= minLength && length <= maxLength);
-  return fc.sample(fitting, { seed: 1, numRuns: 1 })[0]!;
+  return (await fc.sample(fitting, { seed: 1, numRuns: 1 }))[0]!;
 };
 
 /** Fills each field of free text, and of the others those that are required. */
-const filled = (schema: Schema, texts: Texts): unknown => {
+const filled = async (schema: Schema, texts: Texts): Promise<unknown> => {
   const { type, properties = {}, additionalProperties, required = [], items } = schema;
   if (isFreeText(schema)) return texts(Math.min(schema.maxLength ?? Infinity, 2048));
   if (schema.enum) return schema.enum[0];
   if (schema.format === 'date-time') return '2030-01-01T00:00:00Z';
   if (schema.format === 'byte') return 'AAAA';
   if (schema.pattern) return matching(schema);
-  if (items) return Array.from({ length: schema.minItems || 1 }, () => filled(items, texts));
-  if (additionalProperties) return { key: filled(additionalProperties, texts) };
+  if (items) return Array.fromAsync({ length: schema.minItems || 1 }, () => filled(items, texts));
+  if (additionalProperties) return { key: await filled(additionalProperties, texts) };
   if (type !== 'object') return type === 'boolean' ? true : (schema.minimum ?? 0);
   const wanted = Object.entries(properties).filter(([name, field]) => required.includes(name) || holdsFreeText(field));
-  return Object.fromEntries(wanted.map(([name, field]) => [name, filled(field, texts)]));
+  return Object.fromEntries(await Array.fromAsync(wanted, async ([name, field]) => [name, await filled(field, texts)]));
 };
 
 /** A reader gets the text as it was written, with U+FFFD for half a character. */
@@ -100,10 +100,10 @@ describe.each(soak({ short: [1], long: [1, 2, 3, 4, 5] }))('seed %i', (seed) => 
     const texts = awkwardTexts(seed);
     const annotations = { [ALLOW_DELETION]: 'true' };
     const metadata = { name, ...(scpKind(kind).namespaced && { namespace }) };
-    const spec = SPECS[kind] ?? filled(kind === 'Registration' ? toLeave(ofSpec) : ofSpec, () => 'plain');
+    const spec = SPECS[kind] ?? (await filled(kind === 'Registration' ? toLeave(ofSpec) : ofSpec, () => 'plain'));
     await cluster.create<Stored>({ apiVersion, kind, metadata: { ...metadata, annotations }, spec });
     try {
-      const [first, second] = [filled(schema, texts), filled(schema, texts)];
+      const [first, second] = [await filled(schema, texts), await filled(schema, texts)];
       const applied = await cluster.applyStatus<Stored>({ apiVersion, kind, metadata, status: first });
       // The API server merges an apply with the default status.
       const { conditions, ...others } = asStored(first) as { conditions?: unknown[] };

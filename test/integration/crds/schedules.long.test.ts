@@ -3,7 +3,7 @@
  * The oldest Kubernetes is the strictest about a rule's cost and about stored objects.
  */
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { Cluster } from '@scs/operator/internal/kube/client.ts';
 import { customResourceDefinition, definitions, type Source } from '@scs/protocol/resources';
@@ -59,7 +59,7 @@ const CHOSEN = [
 /** These zones have no summer time, in which SCS differs from a CronJob on purpose. */
 const ZONES = ['UTC', 'Asia/Kathmandu', 'Pacific/Kiritimati', 'America/Panama'];
 const timings: readonly Timing[] = [
-  ...[...CHOSEN, ...fc.sample(aSchedule, 600)].map((schedule, i) => ({ schedule, timeZone: ZONES[i % ZONES.length]! })),
+  ...[...CHOSEN, ...(await fc.sample(aSchedule, { numRuns: 600 }))].map((schedule, i) => ({ schedule, timeZone: ZONES[i % ZONES.length]! })),
   ...['Europe/Berln', 'Local', 'Factory', 'Europe'].map((timeZone) => ({ schedule: '@daily', timeZone })),
 ];
 

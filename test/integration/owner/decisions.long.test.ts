@@ -2,7 +2,7 @@
  * C5: two owners decide requests in two browsers, and a third by the command. After each step of a seeded sequence,
  * the Vault and both pages must agree with a model. `SCS_SEED=1,2,3` runs other sequences.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Locator, Page } from 'playwright-core';
 import { afterAll, expect, test } from 'vitest';
 import { activate } from '../browser/activate.ts';
@@ -125,7 +125,7 @@ test.each(SEEDS)('no stale click decides, and no typed reason is lost: seed %i',
   };
 
   const taken: string[] = [];
-  for (const { who, index, action } of fc.sample(Step, { seed, numRuns: STEPS, unbiased: true })) {
+  for (const { who, index, action } of await fc.sample(fc.noBias(Step), { seed, numRuns: STEPS })) {
     taken.push(`${'AB'[who]} ${action} ${index + 1}`);
     await expect(actions[action](owners[who]!, index, `Reason ${taken.length}.`), taken.join()).resolves.not.toThrow();
     expect(vault.approvals.requests, taken.join()).toMatchObject(truth);

@@ -5,7 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Sources } from './system.ts';
 
@@ -31,7 +31,7 @@ const ARGUMENTS: Readonly<Record<string, fc.Arbitrary<unknown>>> = {
   restate: fc.boolean(),
 };
 /** A first append, and then each of the verbs once, in any order. */
-const aHistory = (verbs: readonly string[], seed: number) => {
+const aHistory = async (verbs: readonly string[], seed: number) => {
   const steps = fc
     .shuffledSubarray([...verbs], { minLength: verbs.length })
     .chain((order) =>
@@ -39,7 +39,7 @@ const aHistory = (verbs: readonly string[], seed: number) => {
         ...['append', ...order].map((verb) => fc.tuple(fc.constant(verb), ARGUMENTS[verb] ?? fc.constant(null))),
       ),
     );
-  return fc.sample(steps, { seed, numRuns: 1 })[0]!;
+  return (await fc.sample(steps, { seed, numRuns: 1 }))[0]!;
 };
 
 export const historyScenarios = (system: () => Sources): void => {
@@ -61,7 +61,7 @@ export const historyScenarios = (system: () => Sources): void => {
     [4, { mapping: 'id', partitions: ['product', 'day'] }, MAPPED],
   ])('history %i of a Delta table %j', async (seed, layout, verbs) => {
     const { volume, write } = system();
-    for (const step of aHistory(verbs, seed)) {
+    for (const step of await aHistory(verbs, seed)) {
       const expected = await write('delta_step', join(volume, `delta${seed}`), layout, ...step);
       expect(await follow({ format: 'delta', path: `delta${seed}/` }, expected, step)).toContain('done: ');
     }
@@ -76,7 +76,7 @@ export const historyScenarios = (system: () => Sources): void => {
     const path = `iceberg${seed}`;
     const isCopy = place === 'copy';
     const url = isCopy ? `file://${folder}/data/${path}` : `${place}://${s3.bucket}/${path}`;
-    for (const step of aHistory(
+    for (const step of await aHistory(
       ['append', 'append', 'overwrite', 'delete', 'add file', 'add file', 'partition', 'expire', 'back'],
       seed,
     )) {

@@ -2,7 +2,7 @@
  * Seeded histories of a shop whose nightly export of consents breaks and is overwritten, among
  * erasures, restarts and restores (rule C4). `person.ts` judges whom each Task reads.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readSubjectConsents } from '@scs/vault/internal/store/subjects/subject-view.ts';
 import { subjectId } from '@scs/vault/internal/store/subjects/subjects.ts';
@@ -37,7 +37,7 @@ const aHistory = fc.record({
   days: fc.array(aDay, { minLength: 2, maxLength: 4 }),
 });
 const seed = Number(process.env['SCS_SEED'] ?? 1);
-const histories = fc.sample(aHistory, { seed, numRuns: HISTORIES, unbiased: true });
+const histories = await fc.sample(fc.noBias(aHistory), { seed, numRuns: HISTORIES });
 const aShop = await shops();
 
 test.each(histories)(

@@ -6,7 +6,7 @@
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { recordsTable } from '@scs/vault/internal/store/database/schema.ts';
 import { TABLES } from '@scs/vault/internal/store/personal-data/tables.ts';
@@ -59,11 +59,15 @@ const aHistory = fc.record({
   deeds: fc.array(fc.array(aDeed, { minLength: 16, maxLength: 16 }), { minLength: DAYS, maxLength: DAYS }),
   mishaps: fc.shuffledSubarray(['kind', 'restore', 'failure', 'restore'], { minLength: DAYS }),
 });
-const histories = Object.entries(FAMILIES).flatMap(([name, family], i) =>
-  fc
-    .sample(aHistory, { seed: SEED + 1000 * i, numRuns: 2, unbiased: true })
-    .map((history, n) => ({ name, n, family, ...history })),
+const ofFamilies = Object.entries(FAMILIES).map(async ([name, family], i) =>
+  (await fc.sample(fc.noBias(aHistory), { seed: SEED + 1000 * i, numRuns: 2 })).map((history, n) => ({
+    name,
+    n,
+    family,
+    ...history,
+  })),
 );
+const histories = (await Promise.all(ofFamilies)).flat();
 
 const schedule = { cron: '0 0 * * *' };
 const SALES = {

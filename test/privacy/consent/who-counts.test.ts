@@ -2,7 +2,7 @@
  * Properties of who counts (rule C4), over seeded histories of files, manifests, restores and each
  * person's own acts. A person has doubles in the same Vault, whose lives differ from hers in one act.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import { aClinic, USAGES, type Act, type Day, type Life, type Seen, type Usage } from './clinic.ts';
@@ -76,7 +76,10 @@ const complaintsOf = (acts: readonly Act[], { grant }: Day, { usages }: Seen): s
 const exceeds = (one: Seen, other: Seen): boolean => one.usages.some((usage) => !other.usages.includes(usage));
 const visitsIn = (days: Life): number => days.flat().filter(({ does }) => does === 'visits').length;
 
-const histories = fc.sample(aHistory, { seed: SEED, numRuns: soak({ short: 1, long: 8 }), unbiased: true });
+const histories = await fc.sample(fc.noBias(aHistory), {
+  seed: SEED,
+  numRuns: soak({ short: 1, long: 8 }),
+});
 
 test.each(histories)('C4: history %#', { timeout: 300_000 }, async ({ days, people }) => {
   const doubles = people.map(doublesOf);

@@ -2,7 +2,7 @@
  * Leads 200 people through seeded histories (K4, K6, C4, B8). Five share a Vault, which is restored
  * now and then, and retires at the end. `person.ts` judges each history.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { deregister } from '@scs/operator/internal/agent/vaults/deleted-vaults.ts';
 import { MemoryCluster } from '@scs/operator/internal/kube/testing/memory-cluster.ts';
@@ -75,7 +75,7 @@ test.each(SEEDS)(
   async (seed) => {
     vi.useFakeTimers({ toFake: ['Date'], now: GENESIS_TIME });
     onTestFinished(() => void vi.useRealTimers());
-    const { payoutEpochs, rounds } = fc.sample(fc.noBias(history), { seed, numRuns: 1 })[0]!;
+    const { payoutEpochs, rounds } = (await fc.sample(fc.noBias(history), { seed, numRuns: 1 }))[0]!;
     const vault = await aPayingVault({ payoutEpochs });
     using chain = new Chain(vault.world);
     const people = NAMES.map((name) => new Person(name, vault, chain));

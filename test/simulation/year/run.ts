@@ -1,5 +1,5 @@
 /** Leads a pilot through a list of events, and checks its promises after each. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as changes from './changes.ts';
 import * as declarations from './declarations.ts';
 import * as faults from './faults.ts';
@@ -29,14 +29,14 @@ const MILESTONES: readonly (readonly [event: EventName, firstDay: number, lastDa
 const anyDay = fc.oneof(fc.integer({ min: 0, max: 165 }), fc.integer({ min: 185, max: 365 }));
 
 /** Returns a year from `FIRST_DAY` in which every event happens. */
-export const stepsOfYear = (seed: number): Step[] => {
+export const stepsOfYear = async (seed: number): Promise<Step[]> => {
   const step = (event: EventName, day: fc.Arbitrary<number>) =>
     fc.record({ event: fc.constant(event), day, site: fc.nat(5) });
   const milestones = MILESTONES.map(([event, min, max]) => step(event, fc.integer({ min, max })));
   const others = (Object.keys(events) as EventName[])
     .filter((event) => !MILESTONES.some(([milestone]) => milestone === event))
     .map((event) => step(event, anyDay));
-  const [steps] = fc.sample(fc.tuple(...milestones, ...others), { seed, numRuns: 1, unbiased: true });
+  const [steps] = await fc.sample(fc.noBias(fc.tuple(...milestones, ...others)), { seed, numRuns: 1 });
   return [...steps!.toSorted((a, b) => a.day - b.day), { day: 365, event: 'vaultRestarts', site: 0 }];
 };
 

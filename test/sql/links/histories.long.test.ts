@@ -1,7 +1,7 @@
 /** Owners after random histories, after a restore, and where links come after the records. */
 import { cp, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { Mapping } from '@scs/protocol/resources';
 import { withTableFile } from '@scs/client/tables';
@@ -27,7 +27,7 @@ test(
   'owners follow from the latest exports, in any order, and an erasure changes nobody else',
   () =>
     fc.assert(
-      fc.asyncProperty(fc.array(aStep, { minLength: 7, maxLength: 10 }), async (steps) => {
+      fc.property(fc.array(aStep, { minLength: 7, maxLength: 10 }), async (steps) => {
         const { store } = await aStore(SHOP);
         await bring(store, 'customer', 'ann,home bob,home');
         const held = new Map<string, readonly string[]>();

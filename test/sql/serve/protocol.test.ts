@@ -1,5 +1,5 @@
 /** The wire protocol under clients that are wrong, slow or broken. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { frame, int16, int32, list, string, value } from '@scs/pg-server/internal/wire/messages.ts';
 import { beginExchange, verifierOf } from '@scs/pg-server/internal/wire/scram.ts';
@@ -178,7 +178,7 @@ if (LONG_RUN)
 
     test('messages in any order, with damaged bodies, get whole answers and leave the connection usable', () =>
       fc.assert(
-        fc.asyncProperty(
+        fc.property(
           fc.array(fc.tuple(valid, fc.oneof(fc.constant([]), edits)), { minLength: 4, maxLength: 16 }),
           async (script) => {
             using client = await signedIn(served.port);
@@ -201,7 +201,7 @@ if (LONG_RUN)
         frame('p', Buffer.from(`c=biws,r=nonce,p=${btoa('x'.repeat(32))}`)),
       ]);
       return fc.assert(
-        fc.asyncProperty(edits, fc.array(valid, { minLength: 1 }), edits, async (early, messages, late) => {
+        fc.property(edits, fc.array(valid, { minLength: 1 }), edits, async (early, messages, late) => {
           using stranger = new RawClient(served.port);
           stranger.socket.end(Buffer.concat([damaged(signIn, early, 0), query('SELECT 1')]));
           expect(outline(await stranger.until())).not.toMatch(/[KZ]|XX000/);

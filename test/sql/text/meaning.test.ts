@@ -1,5 +1,5 @@
 /** Without noise and bounds, a statement over free text gives what PostgreSQL gives. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { textsOf } from '@scs/protocol/core';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
@@ -24,15 +24,15 @@ const TEXTS = [
   null,
 ];
 const aText = fc.constantFrom(...TEXTS);
-const diagnoses: Row[] = fc
-  .sample(fc.tuple(fc.nat(29), aText, aText, fc.constantFrom('east', 'west', null), fc.nat(50)), {
+const diagnoses: Row[] = (
+  await fc.sample(fc.tuple(fc.nat(29), aText, aText, fc.constantFrom('east', 'west', null), fc.nat(50)), {
     seed: 1,
     numRuns: 200,
   })
-  .map(([person, code, cause, ward, cost], i) => {
-    const seen = new Date(Date.UTC(2020, 0, 1 + i)).toISOString().slice(0, 10);
-    return { subject: `person ${person}`, code, cause, ward, cost, seen };
-  });
+).map(([person, code, cause, ward, cost], i) => {
+  const seen = new Date(Date.UTC(2020, 0, 1 + i)).toISOString().slice(0, 10);
+  return { subject: `person ${person}`, code, cause, ward, cost, seen };
+});
 const members = Array.from({ length: 20 }, (_, i) => ({ subject: `person ${2 * i}`, plan: i % 3 ? 'basic' : 'full' }));
 
 const ending = new DisposableStack();

@@ -15,7 +15,7 @@ import { withTableFile } from '@scs/client/tables';
 import { snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { encodeSqlPlan } from '@scs/protocol/sql';
 import { aTask } from '@scs/protocol/testing/task.ts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { groupOf } from '../purchases.ts';
 
 const catalogue = withTableFile(
@@ -114,14 +114,14 @@ test('a finding does not outlive an edit of its subquery', async () => {
   expect(reportOf(text.replace('avg', 'stddev')).statements[0]!.preliminary).toHaveLength(1);
 });
 
-test('any text in a finding stays inside its comment', () => {
+test('any text in a finding stays inside its comment', async () => {
   const texts = fc.string({ unit: fc.constantFrom('*', '/', '\\', '"', "'", '\n', ';', '}', 'é', '\u007f') });
   const staysInside = (text: string): void => {
     const finding = { rows: [[text]] };
     const { statements } = reportOf(textWithFinding('SELECT 1', 'id', finding));
     expect(statements.map((statement) => findingsIn(statement.text))).toEqual([{ id: finding }]);
   };
-  fc.assert(fc.property(texts, staysInside), { seed: 1, numRuns: 40 });
+  await fc.assert(fc.property(texts, staysInside), { seed: 1, numRuns: 40 });
 });
 
 test("a distinct count hides one person's value, and its interval allows for it", async () => {

@@ -4,7 +4,7 @@
  * through expensive arithmetic (`STEPS`), and uses the result in one part of a plan (`PLACES`).
  */
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { resolvedPlan } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import type { PlanInputs } from '@scs/executor/internal/run-plan.ts';
 import { aJoinPlan, aReportPlan } from '@scs/executor/testing/join-plans.ts';
@@ -172,13 +172,13 @@ const places = Object.keys(PLACES) as Hostile['place'][];
  */
 export const KNOWN_STATEMENTS = 2;
 
-export const hostileStatements = (count: number): readonly Hostile[] => {
+export const hostileStatements = async (count: number): Promise<readonly Hostile[]> => {
   const tenDivisions = Array.from({ length: 10 }, (): Step => 'divide');
   const known: Hostile[] = [
     { pair: 'outlier', place: 'sum', steps: tenDivisions },
     { pair: 'heavy', place: 'sum', steps: tenDivisions },
   ];
-  const chains = fc.sample(stepChains, { numRuns: count, seed: 1, unbiased: true }).slice(KNOWN_STATEMENTS);
+  const chains = (await fc.sample(fc.noBias(stepChains), { numRuns: count, seed: 1 })).slice(KNOWN_STATEMENTS);
   const generated = chains.map((steps, i): Hostile => ({
     pair: i < places.length ? 'heavy' : 'outlier',
     place: places[i % places.length]!,

@@ -102,6 +102,6 @@ const neighbours = {
   heavy: await writeNeighbours(folder.path, 'heavy', records),
 };
 const times: StatementTimes[] = [];
-for (const hostile of hostileStatements(statements))
+for (const hostile of await hostileStatements(statements))
   times.push(await timeStatement(planOfHostile(hostile), neighbours[hostile.pair]));
 process.stdout.write(JSON.stringify({ times, overruns } satisfies Observed));

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { duplexPair } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { constants, createDeflate } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DICTIONARY } from './spdy-dictionary.ts';
 import { acceptStreams, FIN, frameOf, SYN_STREAM, type StreamHandler } from './spdy.ts';
@@ -31,7 +31,7 @@ const someStreams = fc.array(fc.record({ type: fc.string(), data: fc.uint8Array(
 
 test('each stream gets its own headers and bytes, however the network cuts them', () =>
   fc.assert(
-    fc.asyncProperty(someStreams, fc.integer({ min: 1, max: 50 }), async (streams, size) => {
+    fc.property(someStreams, fc.integer({ min: 1, max: 50 }), async (streams, size) => {
       const received: Promise<object>[] = [];
       const { caller, node } = connected((headers, stream) =>
         received.push(buffer(stream).then((data) => ({ type: headers.get('streamtype'), data: new Uint8Array(data) }))),
@@ -48,7 +48,7 @@ test('each stream gets its own headers and bytes, however the network cuts them'
 
 test('a damaged frame ends only its connection, and leaves no stream open', () =>
   fc.assert(
-    fc.asyncProperty(someStreams, fc.nat(), fc.nat(255), async (streams, place, byte) => {
+    fc.property(someStreams, fc.nat(), fc.nat(255), async (streams, place, byte) => {
       const opened: { destroyed: boolean }[] = [];
       const { caller, node } = connected((_, stream) => opened.push(stream.resume()));
       const bytes = await conversation(streams);

@@ -1,7 +1,7 @@
 /** Files and folders as systems write them: each is read right, or refused with cause and place. */
 import { readdir } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { csvLayout, csvRows, ImportError, readTextChunks } from '@scs/ingest';
@@ -79,7 +79,7 @@ if (LONG_RUN)
       .map(([a, b, end]) => `${a},${b}${end}`);
     const refusal = (error: unknown) =>
       error instanceof ImportError ? error.message : expect.unreachable(String(error));
-    for (const rows of fc.sample(fc.array(row, { maxLength: 3 }), { seed: 2, numRuns: 100 })) {
+    for (const rows of await fc.sample(fc.array(row, { maxLength: 3 }), { seed: 2, numRuns: 100 })) {
       const path = await put('a.csv', `who,what\n${rows.join('')}`);
       const parse = async () => {
         const found: unknown[] = [];
@@ -136,7 +136,7 @@ test.each([
 if (LONG_RUN)
   test('whatever the JSON, its rows are stored or refused by a code', async () => {
     const row = fc.dictionary(fc.constantFrom('who', 'what', 'who.id', ''), fc.jsonValue({ maxDepth: 1 }));
-    for (const rows of fc.sample(fc.array(row, { maxLength: 3 }), { seed: 3, numRuns: 25 })) {
+    for (const rows of await fc.sample(fc.array(row, { maxLength: 3 }), { seed: 3, numRuns: 25 })) {
       const text = [{ who: 'ann', what: 'tea' }, ...rows].map((one) => JSON.stringify(one)).join('\n');
       const outcome: unknown = await load(text, { unmatched: 'skip' }, 'jsonl').catch((thrown: unknown) => thrown);
       if (outcome instanceof Error) expect(outcome.message, text).toMatch(/^column \w+ has lists/);

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { IdentifierForm } from '@scs/protocol/catalogue';
 import { fieldsOf, normalizeName, readIdentifier } from '@scs/ingest';
@@ -163,7 +163,9 @@ if (LONG_RUN)
       'E+1',
       '-',
     ];
-    const cells = fc.sample(fc.string({ unit: fc.constantFrom(...parts), minLength: 1, maxLength: 5 }), 400);
+    const cells = await fc.sample(fc.string({ unit: fc.constantFrom(...parts), minLength: 1, maxLength: 5 }), {
+      numRuns: 400,
+    });
     for (const name of Object.keys(FORMS) as Name[])
       expect((await load(name, cells, {}, { unmatched: 'skip' })).digests, name).toEqual(byScript(name, cells));
   });

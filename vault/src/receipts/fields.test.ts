@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { Catalogue } from '@scs/protocol/catalogue';
@@ -25,9 +25,9 @@ test.each([
   expect(stored({ items, total: sure(total) }).map((record) => record['receipt.cents'])).toEqual(cents),
 );
 
-test('S1: the records of any receipt add up to its total, and none is negative', () => {
+test('S1: the records of any receipt add up to its total, and none is negative', async () => {
   const item = fc.tuple(fc.nat(), fc.nat(100)).map(([cents, confidence]) => line(cents, confidence));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(item), fc.nat(), (items, total) => {
       const cents = stored({ items, total: sure(total) }).map((record) => Number(record['receipt.cents']));
       expect(cents.reduce((a, b) => a + b)).toBe(total);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { streamJson, PagedArray } from './json-stream.ts';
 
@@ -10,14 +10,14 @@ const textOf = async (value: unknown): Promise<string> => {
 
 test('it is what JSON.stringify makes', () =>
   fc.assert(
-    fc.asyncProperty(fc.jsonValue(), async (value) => {
+    fc.property(fc.jsonValue(), async (value) => {
       expect(await textOf(value)).toBe(JSON.stringify(value));
     }),
   ));
 
 test('pages are one array, wherever they end', () =>
   fc.assert(
-    fc.asyncProperty(fc.array(fc.array(fc.jsonValue())), async (pages) => {
+    fc.property(fc.array(fc.array(fc.jsonValue())), async (pages) => {
       const paged = async function* () {
         for (const page of pages) yield await Promise.resolve(page);
       };

@@ -1,5 +1,5 @@
 /** The masters' odometer against the Vault's ledger when the owner changes `replenishEvery` (B2, C5). */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { odometerOf, replenishments } from '@scs/protocol/rules';
 import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
@@ -81,7 +81,7 @@ test('C5: a Domain shows the budget that its Vault has after any history', async
   const step = fc.constantFrom<Step>(1, 2, 3, 'renewal', 'renewal', 'spends', 'tooLarge', 'unapproved');
   const history = fc.array(step, { minLength: 5, maxLength: 10 });
   await fc.assert(
-    fc.asyncProperty(history, async (steps) => void (await compare(steps))),
+    fc.property(history, async (steps) => void (await compare(steps))),
     { seed: 1, numRuns: soak({ short: 5, long: 60 }) },
   );
 });

@@ -1,5 +1,5 @@
 /** Reply times are rounded up to time buckets (B4). */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeEach, expect, test } from 'vitest';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';

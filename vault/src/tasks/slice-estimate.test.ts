@@ -1,5 +1,5 @@
 import { rm } from 'node:fs/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { demandsOf } from '@scs/executor/demands';
 import { planOfVault } from '@scs/protocol/plan';
@@ -51,11 +51,11 @@ test.each([
   expect([fitting, 8 * fitting].map(isRefused)).toEqual([false, true]);
 });
 
-test('B4: no task is refused that would fit at half the reference speed, however uneven its ranges', () => {
+test('B4: no task is refused that would fit at half the reference speed, however uneven its ranges', async () => {
   const { paddedMs } = demandsOf(record.plan!);
   const runs = fc.array(fc.tuple(fc.integer({ min: 1, max: 3000 }), fc.nat(4_000_000)), { minLength: 1, maxLength: 3 });
   let refused = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(runs, fc.integer({ min: 1, max: 4 }), (counts, mostPods) => {
       const { isTooLong } = estimateFor(
         counts.flatMap(([count, rows]) => repeated(count, rows)),

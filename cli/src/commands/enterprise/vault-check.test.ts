@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { semanticVersion } from '@scs/protocol/catalogue';
@@ -118,9 +118,9 @@ test.each([
 test('a formula with the term vault is not planned for unknown Vaults', async () =>
   expect(await print(BY_SITE)).toMatchObject({ out: '', err: expect.stringContaining('Add --context') }));
 
-test('any text comes back from its entry, which hides no character', () => {
+test('any text comes back from its entry, which hides no character', async () => {
   const unit = fc.constantFrom(...Array.from(' \t\n\r#:-|"\'\\aß😀\0\u0085\u00A0\u2028\u202E\uFEFF\u{E0041}'), '---');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit }), (text) => {
       const entry = { ...AGES, sql: asBlock(`${text}.`) };
       expect(parse(entryYaml(entry))).toEqual([entry]);

@@ -5,7 +5,7 @@ import { request, type IncomingMessage } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { encodeGenesis } from '@scs/protocol/governance';
 import { aCatalogueOfNumbers, aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
@@ -171,7 +171,7 @@ test('whatever a field holds, the answer is a value or a problem', async () => {
     fc.constantFrom('0', '0.000001', '0.0000001'),
     fc.jsonValue(),
   );
-  const answered = fc.asyncProperty(decimal, fc.oneof(fc.constant(''), decimal), async (epsilon, maxFee) => {
+  const answered = fc.property(decimal, fc.oneof(fc.constant(''), decimal), async (epsilon, maxFee) => {
     const body = JSON.stringify({
       ...question(),
       maxFee,

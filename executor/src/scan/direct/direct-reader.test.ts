@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test, vi } from 'vitest';
 import { TABLE_COLUMN } from '@scs/protocol/sql';
 import { LONG_RUN, soak } from '@scs/protocol/testing/long-run.ts';
@@ -162,7 +162,7 @@ test('X3: random ranges give the same records as in DuckDB', async () => {
     revoked: fc.integer({ min: 2, max: 200 }),
   });
   await fc.assert(
-    fc.asyncProperty(ranges, async ({ first, later, hasTables, key, room, revoked }) => {
+    fc.property(ranges, async ({ first, later, hasTables, key, room, revoked }) => {
       const laterSegments = [];
       for (const one of later)
         laterSegments.push(
@@ -250,7 +250,7 @@ test('a damaged file is refused, or gives each row a valid code and writes only 
     maxLength: 4,
   });
   let refused = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(originals.length - 1), edits, (original, changes) => {
       const bytes = Buffer.from(originals[original]!);
       for (const [at, byte] of changes) bytes[at % bytes.length] = byte;
@@ -262,7 +262,7 @@ test('a damaged file is refused, or gives each row a valid code and writes only 
         refused++;
       }
     }),
-    { numRuns: soak({ short: 600, long: 20_000 }), unbiased: true },
+    { numRuns: soak({ short: 600, long: 20_000 }), plugins: [fc.unbiased()] },
   );
   expect(refused).toBeGreaterThan(100);
   // The arrays are laid out downward, and the reader of pages uses none from `entries` on.

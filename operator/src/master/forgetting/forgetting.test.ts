@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { hex, leafFault, utf8 } from '@scs/protocol/core';
 import { committeeOf } from '@scs/protocol/log';
@@ -331,7 +331,7 @@ describe('a master that lacks archive batches', () => {
         master.archiveBatches.fill(id, gzipSync(encodeArchiveBatch({ ...batch, ...forged }))),
       ).rejects.toThrow(ArchiveError);
     const plain = encodeArchiveBatch(batch);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(plain.length - 1), fc.uint8Array({ maxLength: 8 }), (at, tail) => {
         const cut = Buffer.concat([plain.subarray(0, Math.min(at, plain.length - 9)), tail]);
         expect(() => decodeArchiveBatch(id, cut)).toThrow(ArchiveError);

@@ -1,5 +1,5 @@
 /** N1: three clusters upgrade one seat each, and know each other only by their masters' reports. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../kube/objects.ts';
 import { SeatReports } from './seat-reports.ts';
@@ -96,12 +96,12 @@ class Clusters {
 test('whenever the operators upgrade, all masters restart, and two are always up', async () => {
   const seat = fc.record({ upgradeAt: fc.nat(100_000), restartTakesMs: fc.integer({ min: 2_000, max: 120_000 }) });
   const atOnce = { upgradeAt: 0, restartTakesMs: 20_000 };
-  const property = fc.asyncProperty(seat, seat, seat, async (...seats) => {
+  const property = fc.property(fc.tuple(seat, seat, seat), async (seats) => {
     const clusters = new Clusters(seats);
     expect(await clusters.run()).toBe(2);
     expect(clusters.restartedAt.size).toBe(3);
   });
-  await fc.assert(property, { numRuns: 30, examples: [[atOnce, atOnce, atOnce]] });
+  await fc.assert(property, { numRuns: 30, examples: [[[atOnce, atOnce, atOnce]]] });
 });
 
 test('the others wait for a seat that is down, until its own upgrade repairs it', async () => {

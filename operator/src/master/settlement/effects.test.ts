@@ -2,7 +2,7 @@
  * Tests that crashes, lost replies and refusals never pay twice or block another lane (P2, P4, K6,
  * K7, G4).
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decideMessage, hex, sign, type CertifiedLeaf, type Head } from '@scs/protocol/core';
 import type { Equivocation } from '@scs/protocol/economy';
@@ -181,7 +181,7 @@ describe('the way of a leaf', () => {
 
   test('P4: whatever fails before or after its effect, and whoever takes over, all lands once', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(
           fc.record({ when: fc.constantFrom('beforeEffect' as const, 'afterEffect' as const), crash: fc.boolean() }),
           {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { loadPostgres } from '@scs/planner/postgres';
 import { withTableFile } from '../tables/table-file.ts';
@@ -51,14 +51,14 @@ test.each([
   expect(printer.condition(`"${word}"='${word}'`)).toBe(`"${word}" = '${word}'`),
 );
 
-test('the marks give back the exact text', () => {
+test('the marks give back the exact text', async () => {
   const unit = fc.oneof(
     fc.constantFrom('a', 'e', ' ', 'а', 'ж', 'α', '\u0301', '’', '\u200c'),
     fc.nat(0x1ffff).map((code) => String.fromCodePoint(code)),
   );
   const unmarked = (text: string) =>
     text.replaceAll(/\\u\{([\da-f]+)\}/g, (_, code: string) => String.fromCodePoint(parseInt(code, 16)));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit }), (text) => unmarked(markQuoted(text)) === text),
     { numRuns: 500 },
   );

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { tablesOf } from '@scs/protocol/sql';
 import { nameQuoter } from '@scs/planner/internal/postgres/names.ts';
@@ -105,9 +105,9 @@ test.each([
   expect(steps.filter(({ warnings }) => warnings.length > 0).map(({ name }) => name)).toEqual(warned);
 });
 
-test('a damaged file is planned, or refused with its name', () => {
+test('a damaged file is planned, or refused with its name', async () => {
   const junk = fc.constantFrom('', "'", '"', '(', ')', ';', '--', '/*', ':', '\n', '#', 'é', '\0', '*', '$$');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(STUDY.length), fc.nat(6), junk, (at, cut, text) => {
       try {
         return planned(STUDY.slice(0, at) + text + STUDY.slice(at + cut)).steps.length > 0;

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { brotliCompressSync, constants } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { encodeCanonical, sign } from '@scs/protocol/core';
 import type { Task, TaskSpec } from '@scs/protocol/resources';
@@ -124,10 +124,10 @@ test.each<[string, () => Pick<Task, 'metadata' | 'spec'>, string]>([
   expect((await sqlCheck(task, catalogue)).problem).toBe(`the annotation ${PRESENTATION} ${problem}`);
 });
 
-test('no edit of the annotation gives another presentation, or an exception', () => {
+test('no edit of the annotation gives another presentation, or an exception', async () => {
   const text = signed();
   const edit = fc.tuple(fc.nat(text.length - 1), fc.nat(3), fc.string({ maxLength: 3 }));
-  fc.assert(
+  await fc.assert(
     fc.property(edit, ([at, removed, inserted]) => {
       const carried = presentationIn(carrying(text.slice(0, at) + inserted + text.slice(at + removed)));
       if (carried.kind !== 'invalid')

@@ -1,5 +1,5 @@
 /** Fuzzes the files of a proof. `verify` must refuse them or fail a check, and never crash. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodeCanonical, encodeCanonical, hex, type CertifiedLeaf } from '@scs/protocol/core';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
@@ -30,7 +30,7 @@ describe('hostile bytes', () => {
   if (LONG_RUN)
     test('any single bit, anywhere in the proof: refused, or some line fails', () =>
       fc.assert(
-        fc.asyncProperty(fc.constantFrom(...names), fc.nat(), fc.nat(7), async (name, at, bit) => {
+        fc.property(fc.constantFrom(...names), fc.nat(), fc.nat(7), async (name, at, bit) => {
           const bytes = Uint8Array.from(settled.files[name]!);
           bytes[at % bytes.length]! ^= 1 << bit;
           expect(await judged({ ...settled.files, [name]: bytes })).not.toEqual([]);
@@ -39,7 +39,7 @@ describe('hostile bytes', () => {
       ));
   test('any file cut anywhere is refused, or some line fails', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.constantFrom(...names),
         fc.double({ min: 0, max: 1, noNaN: true, maxExcluded: true }),
         async (name, part) => {
@@ -83,7 +83,7 @@ describe('hostile bytes', () => {
   })).value;
   test('anything at all in any file: only ScsError comes out', () =>
     fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.constantFrom(...names),
         fc.oneof(
           fc.uint8Array({ maxLength: 200 }),
@@ -97,7 +97,7 @@ describe('hostile bytes', () => {
     ));
   test('anything at all in place of the record: lines fail, none throws', () =>
     fc.assert(
-      fc.asyncProperty(anyCanonical, async (value) => {
+      fc.property(anyCanonical, async (value) => {
         const leaf = decodeCanonical(settled.files['task.leaf']!) as CertifiedLeaf;
         const changed = encodeCanonical({ ...leaf, value: hex(encodeCanonical(value)) });
         const input = await inputOf(settled, { ...settled.files, 'task.leaf': changed });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { AnswerColumn, AnswerTable, AnswerValue, NoisedNumber } from '../../src/api-sql.ts';
 import { extentOf, figureOf, kindsOf, runsOf } from './figure.ts';
@@ -99,7 +99,7 @@ test('a line breaks at a suppressed month, a missing month and an unbounded numb
   ]);
 });
 
-test('each row has a place of its own in every chart that fits, or a note says that it is left out', () => {
+test('each row has a place of its own in every chart that fits, or a note says that it is left out', async () => {
   const keys = fc.oneof(
     ...[MONTHS, names(8), [1, 2, 3, 5]].map((some) =>
       fc.array(fc.constantFrom<Key>(...some, null), { minLength: 1, maxLength: 7 }),
@@ -113,7 +113,7 @@ test('each row has a place of its own in every chart that fits, or a note says t
       expect(notes.some((note) => note.includes('The table has all'))).toBe(points.length < table.rows.length);
     }
   });
-  fc.assert(holds, { numRuns: 100 });
+  await fc.assert(holds, { numRuns: 100 });
 });
 
 test.each<[NoisedNumber, AnswerColumn, string]>([

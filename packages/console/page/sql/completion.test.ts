@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ColumnView, TableView } from '../../src/api-sql.ts';
 import { endOfToken, suggestionsAt } from './completion.ts';
@@ -42,7 +42,7 @@ test.each([
   ['SELECT |', undefined],
 ])('%s', (marked, text) => expect(completed(marked)).toBe(text));
 
-test('a suggestion lies around the cursor, and a mark within the text, whatever is typed', () => {
+test('a suggestion lies around the cursor, and a mark within the text, whatever is typed', async () => {
   const pieces = fc.constantFrom(
     "'",
     '"',
@@ -67,5 +67,5 @@ test('a suggestion lies around the cursor, and a mark within the text, whatever 
     expect(places.toSorted((a, b) => a - b)).toEqual(places);
     expect(endOfToken(text, cursor)).toBeLessThanOrEqual(text.length);
   });
-  fc.assert(holds, { numRuns: 500 });
+  await fc.assert(holds, { numRuns: 500 });
 });

@@ -1,6 +1,6 @@
 /** Cells as files have them, and what an import makes of them. */
 import { DuckDBInstance } from '@duckdb/node-api';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { quoteLiteral } from '@scs/protocol/core';
 import { cellReader } from '../cells.ts';
@@ -194,7 +194,7 @@ test.each<[How, string, Record<string, string>]>([
   if (how.kind === 'integer' || how.kind === 'date') await expectGuessAgrees(how, type, Object.keys(cells));
 });
 
-const texts = (parts: readonly string[]): string[] =>
+const texts = (parts: readonly string[]): Promise<string[]> =>
   fc.sample(fc.string({ unit: fc.constantFrom(...parts), minLength: 1, maxLength: 6 }), { seed: 1, numRuns: 2000 });
 test.each<How>([
   { kind: 'integer' },
@@ -204,10 +204,10 @@ test.each<How>([
   decimal(2),
   decimal(9),
 ])('both read made-up amounts alike: %j', async (how) => {
-  const cells = texts(['1', '0', '250', '.', ',', '-', '$', ' ', '(', ')', 'e', 'E+', '9999999']);
+  const cells = await texts(['1', '0', '250', '.', ',', '-', '$', ' ', '(', ')', 'e', 'E+', '9999999']);
   await expectGuessAgrees(how, TEXT, cells);
 });
-const NUMBERS = texts(['1', '0', '250', '.', '.', ',', '-', '+', ' ', 'e', '_', '9999999']);
+const NUMBERS = await texts(['1', '0', '250', '.', '.', ',', '-', '+', ' ', 'e', '_', '9999999']);
 const DAYS = ['2024', '2023', '0024', '9999'].flatMap((year) =>
   ['02-29', '02-30', '2-1', '13-01', '00-00', '12-31', '12-31 10:00'].map((day) => `${year}-${day}`),
 );
@@ -225,7 +225,7 @@ test.each<[How, readonly string[]]>([
   expect(plain.filter((value) => value !== null)).toEqual(await bySql(how, TEXT, plainCells));
 });
 test('both tidy texts alike, and once is enough', async () => {
-  const cells = texts([...SPACES.split(''), '="', '="', '"', '"', 'e', 'e', '\u0301', 'é']);
+  const cells = await texts([...SPACES.split(''), '="', '="', '"', '"', 'e', 'e', '\u0301', 'é']);
   expect(await select(normalizeNameSql(cellOf('x')), TEXT, cells)).toEqual(cells.map(normalizeName));
   expect(cells.map(normalizeName).map(normalizeName)).toEqual(cells.map(normalizeName));
 });

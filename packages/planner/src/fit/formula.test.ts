@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { UsageError } from '../errors.ts';
 import { parseFormula } from './formula.ts';
@@ -41,9 +41,9 @@ test.each([
   ['Surv(t, e) ~ offset(log(u))', 'a time already'],
 ])('%s is refused', (text, message) => expect(() => parseFormula(text)).toThrow(message));
 
-test('any text is a formula, or is refused as none', () => {
+test('any text is a formula, or is refused as none', async () => {
   const piece = fc.constantFrom(...'a b c + + * : ( ) , ~ = \' " 1 C( ref Surv( offset(log('.split(' '));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece), (pieces) => {
       try {
         const { features, interactions } = parseFormula(`y ~ ${pieces.join(' ')}`);

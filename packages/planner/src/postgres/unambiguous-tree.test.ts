@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { loadPostgres } from './postgres.ts';
 
@@ -32,7 +32,7 @@ const FORMS = [
   'CASE WHEN ? THEN ? END',
 ];
 
-test('a printed expression has the tree that it was printed from', () => {
+test('a printed expression has the tree that it was printed from', async () => {
   const nested = (depth: number): fc.Arbitrary<string> => {
     if (depth === 0) return fc.constantFrom('a', 'b', '-1');
     const operands = fc.array(nested(depth - 1), { minLength: 3, maxLength: 3 });
@@ -44,5 +44,5 @@ test('a printed expression has the tree that it was printed from', () => {
     const text = `SELECT ${expression}`;
     expect(treeOf(printed(text)) === treeOf(text), printed(text)).toBe(true);
   };
-  fc.assert(fc.property(fc.oneof(nested(2), nested(3)), keepsTree), { numRuns: 1000 });
+  await fc.assert(fc.property(fc.oneof(nested(2), nested(3)), keepsTree), { numRuns: 1000 });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { isRoundEdge } from '@scs/protocol/rules';
 import { expect, test } from 'vitest';
 import { anyOf, listOf, within } from '../algebra/value-set.ts';

@@ -1,5 +1,5 @@
 /** A damaged export gives the answer of the undamaged rows, or a message that names the damage. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { DAMAGES, databaseOf, filesOf, QUESTIONS, TABLES, type TableName } from '../testing/database.ts';
 import { tried } from '../testing/exports.ts';
@@ -63,7 +63,7 @@ test.each(Object.keys(DAMAGES))('%s, alone or beside a damage of another kind', 
   // One seed for all damages would draw the same tables and sites for each.
   const seed = (fc.readConfigureGlobal().seed ?? 0) + Object.keys(DAMAGES).indexOf(damage);
   await fc.assert(
-    fc.asyncProperty(cases, async (drawn) => void (await check(...drawn))),
+    fc.property(cases, async (drawn) => void (await check(...drawn))),
     { seed, numRuns: 2, endOnFailure: true },
   );
 });

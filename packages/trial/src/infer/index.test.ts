@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { textsOf } from '@scs/protocol/core';
 import { tableFileText, withTableFile } from '@scs/client/tables';
@@ -194,7 +194,7 @@ test('a heading that gives no name of its own is mapped', async () => {
   ]);
 });
 
-test('sites are matched by heading in any order, and a Vault finds each column by its name', () => {
+test('sites are matched by heading in any order, and a Vault finds each column by its name', async () => {
   const HEADINGS = [
     '年齢',
     '血圧',
@@ -212,8 +212,8 @@ test('sites are matched by heading in any order, and a Vault finds each column b
     ...['あ', 'い'].map((end) => '長'.repeat(30) + end),
   ];
   const all = fc.shuffledSubarray(HEADINGS, { minLength: HEADINGS.length });
-  fc.assert(
-    fc.property(all, fc.shuffledSubarray(HEADINGS, { minLength: 1 }), (...sites) => {
+  await fc.assert(
+    fc.property(fc.tuple(all, fc.shuffledSubarray(HEADINGS, { minLength: 1 })), (sites) => {
       const own = sites.map((names) => names.map((name) => ({ name, type: 'VARCHAR', sql: '' })));
       const columns = tableColumns(own.map((some) => sourceOf('', some)));
       const fields = columns.map(
@@ -300,9 +300,9 @@ describe('the description holds nothing of few people', () => {
     expect(textsOf(table.notes).join()).toContain('Column pay has no range');
   });
 
-  test('a range lies beyond the extremes, unless one is zero', () => {
+  test('a range lies beyond the extremes, unless one is zero', async () => {
     const whole = fc.integer({ min: -1e9, max: 1e9 });
-    fc.assert(
+    await fc.assert(
       fc.property(whole, fc.nat(1e6), fc.nat(6), (first, span, places) => {
         const least = first / 10 ** places;
         const most = (first + span) / 10 ** places;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { written } from '../testing/exports.ts';
 import { addressOf, isDatabaseUrl } from './address.ts';
@@ -40,7 +40,7 @@ test.each([
   expect(() => addressOf(url, ENV)).toThrow(/^(?!.*SECRET)/);
 });
 
-test('no part of a password is taken for a part that messages name', () => {
+test('no part of a password is taken for a part that messages name', async () => {
   const passwords = fc.string({ unit: fc.constantFrom(...':/@?#&=% 1'.split(''), 'SECRET', 'host=') });
   const shown = (password: string): string => {
     try {
@@ -49,7 +49,7 @@ test('no part of a password is taken for a part that messages name', () => {
       return String(cause);
     }
   };
-  fc.assert(
+  await fc.assert(
     fc.property(passwords, (password) => !shown(password).includes('SECRET')),
     { numRuns: 2000 },
   );

@@ -30,8 +30,8 @@ const values = fc.letrec<{ value: Canonical }>((tie) => ({
   ),
 })).value;
 
-test('X2: one value, one text, whatever the order of its keys; read back it is the same', () => {
-  fc.assert(
+test('X2: one value, one text, whatever the order of its keys; read back it is the same', async () => {
+  await fc.assert(
     fc.property(values, (value) => {
       const bytes = encodeCanonical(value);
       expect(fromUtf8(bytes)).toBe(plain(value));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import { fitTraining } from '../../rules/resolution/fit-plan.ts';
@@ -67,9 +67,9 @@ const anySums = fc.array(
 describe.each([SURVIVAL, ...WEIGHTED])('$kind, revision $revision', (fit) => {
   const training = trainingFor(fit);
 
-  test('M5: any sums give a valid model, whose padded size tells nothing of them', () => {
+  test('M5: any sums give a valid model, whose padded size tells nothing of them', async () => {
     const sizes = statesAfter(training, [0n]).map((state) => encodeCanonical(widestModel(state)).length);
-    fc.assert(
+    await fc.assert(
       fc.property(anySums, (numbers) => {
         for (const [round, state] of statesAfter(training, numbers).entries()) {
           expect(encodeCanonical(widestModel(state))).toHaveLength(sizes[round]!);
@@ -82,9 +82,9 @@ describe.each([SURVIVAL, ...WEIGHTED])('$kind, revision $revision', (fit) => {
   test('B4, B7: under a forged model, no row decides a failure or exceeds the bound', () =>
     expectSafeUnderForgedModels(training));
 
-  test('B7: under any model, no row adds more than the bound', () => {
+  test('B7: under any model, no row adds more than the bound', async () => {
     const anyRow = fc.tuple(...columnsOf(training).map(({ most }) => fc.nat(most)));
-    fc.assert(
+    await fc.assert(
       fc.property(anySums, anyRow, (numbers, row) => {
         const states = statesAfter(training, numbers);
         for (const round of states.keys()) {

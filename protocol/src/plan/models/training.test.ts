@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodeCanonical, encodeCanonical } from '../../core/encoding/canonical.ts';
 import { load } from '../../rules/legacy/gen/release-10-rules.js';
@@ -14,8 +14,10 @@ import { roundOf, roundRho, roundSums, trainingStep } from './training.ts';
 
 const EPSILON_1 = 500_000n;
 
-test('X3: the integer functions are close to the real ones', () => {
-  fc.assert(fc.property(fc.integer({ min: 1, max: 2 ** 52 }), (n) => Math.abs(log2(n) / 65_536 - Math.log2(n)) < 2e-5));
+test('X3: the integer functions are close to the real ones', async () => {
+  await fc.assert(
+    fc.property(fc.integer({ min: 1, max: 2 ** 52 }), (n) => Math.abs(log2(n) / 65_536 - Math.log2(n)) < 2e-5),
+  );
   expect(['0.1', '0.5', '0.75'].map(scoreOfProbability)).toEqual([-8999, 0, 4499]);
 });
 

@@ -1,13 +1,13 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { integerSqrt } from '../../privacy/gaussian.ts';
 import { ClippedSum } from './clipped-sum.ts';
 
 const squareOf = (values: readonly bigint[]): bigint => values.reduce((sum, value) => sum + value * value, 0n);
 
-test('B7: a row is clipped as whole numbers of any size would be, and never passes the bound', () => {
+test('B7: a row is clipped as whole numbers of any size would be, and never passes the bound', async () => {
   const rows = fc.array(fc.oneof(fc.integer(), fc.integer({ min: -99, max: 99 })), { minLength: 1, maxLength: 40 });
-  fc.assert(
+  await fc.assert(
     fc.property(rows, fc.bigInt(1n, 2n ** 30n - 1n), (row, bound) => {
       const sum = new ClippedSum(row.length, Number(bound));
       sum.add({ values: Int32Array.from(row) });

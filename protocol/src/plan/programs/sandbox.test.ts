@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { utf8 } from '../../core/encoding/bytes.ts';
 import { aModule, assembled } from '../../testing/modules.ts';
@@ -129,12 +129,12 @@ test('B7: a sparse output has each place once, and none outside', () => {
     expect(seen(sandbox, ...bad)).toMatchObject({ values: [], failure: expect.stringContaining('pair') });
 });
 
-test('a damaged module is refused in words, or it ends and keeps subjects apart', () => {
+test('a damaged module is refused in words, or it ends and keeps subjects apart', async () => {
   const shape = { ...SHAPE, pages: 2, outputs: 6 };
   const byte = fc.oneof(fc.nat(255), fc.nat(0x11));
   const changes = fc.array(fc.tuple(fc.noBias(fc.nat()), byte), { minLength: 1, maxLength: 2 });
   let ran = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(aModule(SUM), REMEMBERS), changes, (whole, changed) => {
       const bytes = whole.slice();
       for (const [at, value] of changed) bytes[at % bytes.length] = value;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { usages } from '../../governance/policy.ts';
 import { hasConsented } from '../../testing/economy/consent.ts';
@@ -32,7 +32,7 @@ test('C4: the latest entry wins; at the same time the revocation', () => {
 
 test('C4: the order in which a history was recorded does not matter', () =>
   fc.assert(
-    fc.property(fc.array(entry, { maxLength: 12 }), fc.infiniteStream(fc.nat()), (history, dice) => {
+    fc.property(fc.array(entry, { maxLength: 12 }), fc.iterator(fc.nat()), (history, dice) => {
       const shuffled = history.toSorted(() => (dice.next().value! % 2 === 0 ? 1 : -1));
       for (const subject of ['ann', 'bob'])
         for (const usage of usages)

@@ -1,5 +1,5 @@
 /** A schedule moves budget within a calendar year, and no vote adds any (rules B1, B2). */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { explainLimit } from '../../governance/explain-policy.ts';
 import { Genesis } from '../../governance/genesis.ts';
@@ -132,7 +132,7 @@ test.each<[string, Schedule, Step[]]>([
   expect(done).toEqual(steps);
 });
 
-test('B1: no order of votes lets a year cost more than its limit, or all years more than their total', () => {
+test('B1: no order of votes lets a year cost more than its limit, or all years more than their total', async () => {
   const steps = fc.array(fc.constantFrom('wait', 'wait', ...SCHEDULES), { minLength: 12, maxLength: 12 });
   const property = fc.property(fc.constantFrom(...SCHEDULES), steps, (first, later) => {
     const world = World.ready(genesisOf(first));
@@ -150,7 +150,7 @@ test('B1: no order of votes lets a year cost more than its limit, or all years m
     const record = world.state.get('policy', String(policyInForce(world).version)) ?? firstPolicy(world.genesis);
     expect(3 * spent.values().reduce((a, b) => a + b)).toBeLessThanOrEqual(totalMicroRho(record, world.time));
   });
-  fc.assert(property, { seed: 62, numRuns: soak({ short: 2, long: 10 }) });
+  await fc.assert(property, { seed: 62, numRuns: soak({ short: 2, long: 10 }) });
 });
 
 test('B1: a training that was admitted with the year at once gets only what a later vote leaves', () => {

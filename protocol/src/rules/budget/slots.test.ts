@@ -1,5 +1,5 @@
 /** Tests the slots of a domain (rule B1). */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { VaultOffer } from '../../log/commands.ts';
 import { signStatement } from '../../core/statements.ts';
@@ -302,7 +302,7 @@ class Group {
 }
 
 if (LONG_RUN)
-  test('B1: whoever joins, leaves, asks and replenishes in whatever order, nobody loses more than the limit', () => {
+  test('B1: whoever joins, leaves, asks and replenishes in whatever order, nobody loses more than the limit', async () => {
     const steps: readonly (readonly [number, Step])[] = [
       [4, 'join'],
       [3, 'join, follow few'],
@@ -317,7 +317,7 @@ if (LONG_RUN)
     ];
     const step = fc.oneof(...steps.map(([weight, name]) => ({ weight, arbitrary: fc.constant(name) })));
     const seen = new Map<string, number>();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(step, fc.nat(60)), { minLength: 15, maxLength: 50, size: 'max' }), (run) => {
         const group = new Group();
         for (const [name, which] of run) {

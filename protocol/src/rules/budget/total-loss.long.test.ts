@@ -2,12 +2,12 @@
  * Checks one person's privacy loss over all Vaults, and detects the flaws of earlier rules (B1,
  * B2).
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { NEWEST_PROTOCOL } from '../../core/index.ts';
 import { LIMIT, maxPrivacyLoss, steps, type BudgetStep } from '../../testing/total-loss.ts';
 
-const histories = fc.sample(steps, { seed: 2026, numRuns: 10 });
+const histories = await fc.sample(steps, { seed: 2026, numRuns: 10 });
 
 test('B1, B2: nobody loses more than the limit, whatever Vaults serve and however often budgets come back there', () => {
   for (const history of histories) expect(maxPrivacyLoss(history, NEWEST_PROTOCOL)).toBeLessThanOrEqual(LIMIT);

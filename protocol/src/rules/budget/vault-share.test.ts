@@ -1,5 +1,5 @@
 /** A person's limit for a usage holds over all Vaults and domains (rule B1). */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Catalogue } from '../../catalogue/catalogue.ts';
 import type { Policy } from '../../governance/policy.ts';
@@ -72,9 +72,9 @@ describe('B1: what one Vault may take', () => {
     ['rounded down', 11n, [0n, 0n, 0n], 0n, 3n],
   ])('%s', (_, limit, taken, gone, part) => expect(largestShare(limit, taken, gone)).toBe(part));
 
-  test('the greatest part with which all together stay within the limit', () => {
+  test('the greatest part with which all together stay within the limit', async () => {
     const amount = fc.bigInt({ min: 0n, max: 40n });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.bigInt({ min: 0n, max: 100n }),
         fc.array(amount, { minLength: 1, maxLength: 6 }),
@@ -201,7 +201,7 @@ test('X4, B1: a running group forgets nothing that it spent when it steps up fro
   expect(exhausted(world, [SHOPS, RECEIPTS])).toBe(LIMIT - 3n * 375_000n);
 });
 
-test('B1: nobody loses more than the limit, whichever Vaults serve which domains when', () => {
+test('B1: nobody loses more than the limit, whichever Vaults serve which domains when', async () => {
   const holders = [...vaultNames, ...others];
   const places = [serving(SHOPS), serving(RECEIPTS), serving(SHOPS, RECEIPTS), serving('retail'), serving()];
   const step = fc.tuple(
@@ -210,7 +210,7 @@ test('B1: nobody loses more than the limit, whichever Vaults serve which domains
     fc.nat(places.length - 1),
   );
   const reached = { limit: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 15, maxLength: 40, size: 'max' }), (steps) => {
       const world = worldOf();
       let lost = 0n;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { formatSym, parseSym } from '../../core/amounts.ts';
 import { MAX_REPEATS } from '../../resources/train.ts';
@@ -177,7 +177,7 @@ describe('I2: a round is not repeated', () => {
   });
 });
 
-test('K2, I2: through any outages, the submitter pays what the parent shows, and nothing stays locked', () => {
+test('K2, I2: through any outages, the submitter pays what the parent shows, and nothing stays locked', async () => {
   const moves = fc.array(fc.constantFrom('run', 'answer', 'release'), { minLength: 2, maxLength: 6 });
   const holds = (chosen: readonly (Step | 'run')[]): void => {
     const { world, parent, run, miss, comeBack } = afterOneRound(aGenesis());
@@ -197,5 +197,5 @@ test('K2, I2: through any outages, the submitter pays what the parent shows, and
       balance: parseSym('100') - charged,
     });
   };
-  fc.assert(fc.property(moves, holds), { numRuns: 10 });
+  await fc.assert(fc.property(moves, holds), { numRuns: 10 });
 });

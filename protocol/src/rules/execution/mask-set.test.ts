@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Command } from '../../log/commands.ts';
 import { type AggregateEvidence } from '../../task/evidence.ts';
@@ -119,7 +119,7 @@ test('M3: a report counts from the aggregator alone, on members alone', () => {
   expect(world.propose(forged, ...wrong)).toEqual(['NotTheAggregator', 'EvidenceInvalid', 'EvidenceInvalid']);
 });
 
-test('M3: whatever aggregators report and whoever restarts, all sets that can be opened have the same Vaults', () => {
+test('M3: whatever aggregators report and whoever restarts, all sets that can be opened have the same Vaults', async () => {
   const { world, uid, task, report, restart } = summing(1);
   const { state, time } = world;
   const say = (finding: SetReport['finding']) => task().aggregatorEnclave && world.propose(report(finding));
@@ -136,7 +136,7 @@ test('M3: whatever aggregators report and whoever restarts, all sets that can be
     minLength: 8,
     maxLength: 12,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(walks, (walk) => {
       Object.assign(world, { state, time });
       const opened = new Set<string>();

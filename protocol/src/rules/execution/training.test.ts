@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseSym, rhoOfEpsilon } from '../../core/amounts.ts';
 import { signStatement } from '../../core/statements.ts';
@@ -287,7 +287,7 @@ describe('T4: deleting', () => {
   });
 });
 
-test('K2, I2: whatever happens, locks add up at each step, the parent ends, and nothing is charged twice', () => {
+test('K2, I2: whatever happens, locks add up at each step, the parent ends, and nothing is charged twice', async () => {
   const mishaps = fc.constantFrom('cancel parent', 'cancel round', 'refuse', 'wait', 'settle');
   const moves = fc.array(fc.oneof({ arbitrary: fc.constant('go on'), weight: 3 }, mishaps), {
     minLength: 4,
@@ -317,5 +317,5 @@ test('K2, I2: whatever happens, locks add up at each step, the parent ends, and 
     expect([settled(), ...rounds()].filter(({ state }) => !isTerminal(state))).toEqual([]);
     expect(sum(rounds().map(({ charge }) => charge))).toBeLessThanOrEqual(parent().quote!);
   };
-  fc.assert(fc.property(moves, holds), { seed: 39, numRuns: 25 });
+  await fc.assert(fc.property(moves, holds), { seed: 39, numRuns: 25 });
 });

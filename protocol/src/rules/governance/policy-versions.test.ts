@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseSym } from '../../core/amounts.ts';
 import { changedPolicy, policyDifference } from '../../governance/policy-change.ts';
@@ -196,7 +196,7 @@ test("G1: AMD's processors can be listed, each once", () => {
   expect(changedPolicy(aPolicy(), listing('00a10f11:0x56'))).toContain('CPUID:TCB:MITIGATIONS');
 });
 
-test('any value of any parameter gives a sentence, or a policy that differs in it alone', () => {
+test('any value of any parameter gives a sentence, or a policy that differs in it alone', async () => {
   const value = fc.oneof(
     fc.string(),
     fc.maxSafeInteger(),
@@ -207,5 +207,5 @@ test('any value of any parameter gives a sentence, or a policy that differs in i
     const lines = typeof after === 'string' ? [] : policyDifference(aPolicy(), after);
     expect(lines.filter((line) => !line.startsWith(`${name}: `))).toEqual([]);
   });
-  fc.assert(property, { seed: 45, numRuns: 500 });
+  await fc.assert(property, { seed: 45, numRuns: 500 });
 });

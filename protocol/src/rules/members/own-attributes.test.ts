@@ -107,7 +107,7 @@ describe('S3, S6: resolution', () => {
     expect(parseOwnName('a/b/c_d')).toEqual({ vault: 'a/b', own: 'c_d' });
     expect([parseOwnName('a'), parseOwnName('a.b'), parseOwnName('a/b')]).toEqual([undefined, undefined, undefined]);
   });
-  test('S6: the same bytes in any order of objects', () => {
+  test('S6: the same bytes in any order of objects', async () => {
     const all = [kind(), spend(), kind({ name: 'other_kind', local: 'X' })];
     const digestOf = (attributes: readonly OwnAttribute[]) => {
       const result = resolve({ groupBy: NAME }, { [ours]: ownOfManifest(attributes) });
@@ -115,7 +115,7 @@ describe('S3, S6: resolution', () => {
     };
     const expected = digestOf(all);
     expect(expected).not.toBe(false);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.shuffledSubarray(all, { minLength: all.length }), (shuffled) => digestOf(shuffled) === expected),
       { numRuns: 30 },
     );

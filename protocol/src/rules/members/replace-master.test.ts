@@ -2,7 +2,7 @@
  * Tests the replacement of a master's key: who may approve it, when it takes effect, and that the
  * old committee can certify nothing afterwards (rules G5, P5).
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Block } from '../../log/block.ts';
 import { certificateFault, type Certificate } from '../../core/certificate.ts';
@@ -265,12 +265,12 @@ describe('P5: the link', () => {
   });
 });
 
-test('P5: whoever is replaced, one after the other, each height has one committee, and each certificate holds in it alone', () => {
+test('P5: whoever is replaced, one after the other, each height has one committee, and each certificate holds in it alone', async () => {
   const seats = fc.array(fc.record({ master: fc.nat({ max: 2 }), idle: fc.nat({ max: 2 }) }), {
     minLength: 1,
     maxLength: 3,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(seats, (replacements) => {
       const log = new Log();
       const committees = [committeeOf(log.genesis)];

@@ -128,14 +128,14 @@ describe('S4: resolution', () => {
     };
     expect(bytes(after(approve()))).toBe(bytes(catalogue));
   });
-  test('S6: the same bytes in any order of objects', () => {
+  test('S6: the same bytes in any order of objects', async () => {
     const on = after(approve());
     const shuffled = <T>(items: readonly T[]) => fc.shuffledSubarray([...items], { minLength: items.length });
     const digest = (of: Catalogue) => {
       const result = resolve(of);
       return result.ok && planDigest(result.value.plan);
     };
-    fc.assert(
+    await fc.assert(
       fc.property(
         shuffled(on.domains),
         shuffled(on.canonicalAttributes),

@@ -2,7 +2,7 @@
  * Data contribution credits (N3): earned from unaffiliated payers below what they paid, spent on
  * one's own fees, never money.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { formatSym, parseSym } from '../../core/amounts.ts';
 import { settlementSums } from '../../economy/settlement.ts';

@@ -1,5 +1,5 @@
 /** Node rewards (K7), and what is read of the chain's economy (K6, K7, N3, G3). */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseSym } from '../../core/amounts.ts';
 import type { Command } from '../../log/commands.ts';

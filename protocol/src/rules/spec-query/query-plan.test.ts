@@ -359,13 +359,13 @@ describe('S6: the plan is a pure function', () => {
     .map((lists) => lists);
   const where = aTask().asking().spec().query!.where;
 
-  test("neither the catalogue's order nor that of predicates and buckets changes digest or semantic version", () => {
+  test("neither the catalogue's order nor that of predicates and buckets changes digest or semantic version", async () => {
     const buckets = ['coffee', 'tea', 'other'];
     const query = (list: string[], order: typeof where): Partial<Query> => ({
       where: order.map((p) => (p.attribute === 'product_group' ? { ...p, in: list } : p)),
     });
     const expected = planDigest(planOf(query(buckets, where)));
-    fc.assert(
+    await fc.assert(
       fc.property(reordered, shuffled(buckets), shuffled(where), (on, list, order) => {
         expect(semanticVersion(on)).toBe(semanticVersion(catalogue));
         expect(planDigest(planOf(query(list, order), on))).toBe(expected);

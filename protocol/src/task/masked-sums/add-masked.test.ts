@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { assert, describe, expect, test } from 'vitest';
 import { fromHex, hex } from '../../core/encoding/bytes.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
@@ -31,13 +31,13 @@ const changed = (addends: Addend[], change: (masked: Masked) => Partial<Masked>)
 const flipped = (text: string): string => (text.startsWith('0') ? '1' : '0') + text.slice(1);
 const isFar = (n: bigint): boolean => n > 2n ** 90n || n < -(2n ** 90n);
 
-test('M3: masked outputs add up to the sum of the outputs, with the keys of any majority', () => {
+test('M3: masked outputs add up to the sum of the outputs, with the keys of any majority', async () => {
   const number = fc.bigInt(-(2n ** 80n), 2n ** 80n);
   const all = fc.array(fc.record({ numbers: fc.tuple(number, number), blinding: fc.bigInt(0n, 2n ** 252n) }), {
     minLength: 1,
     maxLength: 6,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(all, fc.nat(5), (given: BlindedVector[], first) => {
       const set = membersOf(given.length);
       const under = (terms: MaskTerms) => set.map((member) => addendOf(given[member.index]!, member, terms));

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { ristretto255, ristretto255_hasher } from '@noble/curves/ed25519.js';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { CURVE_MODULE } from './curve-module.ts';
 import {
@@ -41,12 +41,12 @@ test.each([1, 2, 20, 63, 64, 65, 127, 128, 129, 254])(
   },
 );
 
-test('M3: the sum of commitments commits to the sum', () => {
+test('M3: the sum of commitments commits to the sum', async () => {
   const blinded = fc.record({
     numbers: fc.array(fc.bigInt(), { minLength: 5, maxLength: 5 }),
     blinding: fc.bigInt(0n, ORDER),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(blinded, blinded, (a, b) => {
       expect(addPoints([commitTo(a), commitTo(b)])).toBe(commitTo(addBlinded(a, b)));
       expect(multiplyPoint(-1n, commitTo(a))).toBe(commitTo(negateBlinded(a)));
@@ -71,9 +71,9 @@ test('M3: just those bytes are a point that are one to another library', () => {
   expect([addPoints(['00']), multiplyPoint(2n, 'ff'.repeat(32))]).toEqual([undefined, undefined]);
 });
 
-test('numbers come back from their bytes, and bytes that end within one are refused', () => {
+test('numbers come back from their bytes, and bytes that end within one are refused', async () => {
   const numbers = fc.array(fc.bigInt(-(2n ** 127n), 2n ** 127n - 1n));
-  fc.assert(
+  await fc.assert(
     fc.property(numbers, (given) => {
       expect(unpackIntegers(packIntegers(given, 2), 2)).toEqual(given);
     }),

@@ -1,5 +1,5 @@
 /** Runs before each test file. It switches a mutant on, or notes which ones each test reaches. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, aroundEach, beforeEach, inject } from 'vitest';
 import { cpuSeconds, mutation } from './state.ts';
 

@@ -1,5 +1,5 @@
 /** Deliveries that correct, replace and delete records, and imports that are taken back. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LONG_RUN, soak } from '@scs/protocol/testing/long-run.ts';
 import { parsePeriod } from '@scs/ingest';
@@ -83,7 +83,7 @@ test('whatever files of changes come, the records are those of a map, and taking
   );
   const model = new Map<string, string>();
   const states: string[][] = [[]];
-  for (const changes of fc.sample(fc.array(change, { minLength: 1, maxLength: 6 }), {
+  for (const changes of await fc.sample(fc.array(change, { minLength: 1, maxLength: 6 }), {
     seed: 4,
     numRuns: soak({ short: 5, long: 10 }),
   })) {

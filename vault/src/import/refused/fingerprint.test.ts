@@ -1,5 +1,5 @@
 /** A corrected file is told from the next night's by its content (rule C4). */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ConsentMapping } from '@scs/protocol/resources';
 import { soak } from '@scs/protocol/testing/long-run.ts';
@@ -51,7 +51,7 @@ test('no stray characters hide a revocation from the debt', () => {
   });
   const hides = (at: number, text: string) => isCorrection(good.slice(0, at) + text + good.slice(at), csv(BOB));
   return fc.assert(
-    fc.asyncProperty(fc.nat(good.length), stray, async (at, text) => !(await hides(at, text))),
+    fc.property(fc.nat(good.length), stray, async (at, text) => !(await hides(at, text))),
     { numRuns: soak({ short: 20, long: 300 }) },
   );
 });

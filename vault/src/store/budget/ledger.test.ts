@@ -2,7 +2,7 @@
  * The ledger in SQL does what the pure one says (B5), and consent in SQL what the pure rule says
  * (C4).
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { quoteLiteral } from '@scs/protocol/core';
 import { soak } from '@scs/protocol/testing/long-run.ts';
@@ -115,7 +115,7 @@ const accounts = (): Promise<ReadonlyMap<string, Account>> =>
 
 test('B5: the SQL ledger and the model agree after every step, and nobody is overspent', async () => {
   await fill(store, ['ann', 'bob', 'cem'].map(bought), ['ann', 'bob'].map(granted));
-  await fc.assert(fc.asyncProperty(fc.array(operation, { maxLength: 12 }), run), {
+  await fc.assert(fc.property(fc.array(operation, { maxLength: 12 }), run), {
     numRuns: soak({ short: 8, long: 25 }),
   });
   expect(await store.database.read(firstBrokenSequence)).toBeUndefined();
@@ -147,7 +147,7 @@ test('C4: consent in SQL is the rule', async () => {
     time: fc.integer({ min: 1, max: 5 }),
   });
   await fc.assert(
-    fc.asyncProperty(fc.array(entry, { minLength: 1, maxLength: 10 }), async (history) => {
+    fc.property(fc.array(entry, { minLength: 1, maxLength: 10 }), async (history) => {
       const rows = history
         .map((e) => `(${quoteLiteral(e.subject)}, ${quoteLiteral(e.usage)}, ${e.state === 'granted'}, ${e.time})`)
         .join(', ');

@@ -1,7 +1,7 @@
 /** Segments follow the records at the cost of the change, and tasks keep theirs (A2, C4, H5). */
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { MAX_RANGE_SEGMENTS } from '@scs/proto';
@@ -377,7 +377,7 @@ if (LONG_RUN)
     await open();
     await enrol(PEOPLE);
     const running: (readonly [Reservation, readonly string[]])[] = [];
-    for (const op of fc.sample(operation, { numRuns: 120, seed: 35 }))
+    for (const op of await fc.sample(operation, { numRuns: 120, seed: 35 }))
       if (op.kind === 'add') await add(op.ids, op.value, op.domain);
       else if (op.kind === 'delete')
         await store.write('import receipt', (sql) =>

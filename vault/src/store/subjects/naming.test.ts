@@ -1,5 +1,5 @@
 /** All spellings of a name are one subject, whatever names them (rules B5, C4). */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { subjectKinds } from '@scs/protocol/resources';
 import { normalizeSubject } from '@scs/ingest';
@@ -57,9 +57,9 @@ test('C4: records, consents, views, revocations and erasures meet under any spel
   );
   const names = [
     ...new Set(
-      fc
-        .sample(fc.array(piece, { minLength: 1, maxLength: 4 }), { seed: 1, numRuns: 3000 })
-        .map((parts) => parts.join('')),
+      (await fc.sample(fc.array(piece, { minLength: 1, maxLength: 4 }), { seed: 1, numRuns: 3000 })).map((parts) =>
+        parts.join(''),
+      ),
     ),
   ];
   for (const kind of subjectKinds) {

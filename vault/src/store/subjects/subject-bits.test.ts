@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { SubjectSet } from '@scs/protocol/task';
 import { nextChange } from '../budget/cohorts.ts';

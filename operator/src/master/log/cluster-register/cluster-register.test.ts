@@ -1,5 +1,5 @@
 /** The register of a group without a chain, alone and under three real logs (N1, N2, N7, N9). */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { genesisDigest } from '@scs/protocol/governance';
 import { committeeOf, signAnchor, type AnchorStatement } from '@scs/protocol/log';
@@ -37,10 +37,10 @@ test.each([
   expect(decodeSlot(encodeSlot(block), scope, committee.keys)).toBeUndefined();
 });
 
-test('N2: no change of a slot gives a block, or throws', () => {
+test('N2: no change of a slot gives a block, or throws', async () => {
   const text = encodeSlot(signed('a'));
   expect(decodeSlot(text, scope, committee.keys)).toEqual(signed('a'));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(text.length), fc.nat(8), fc.oneof(fc.string(), fc.json()), (at, length, put) => {
       const changed = text.slice(0, at) + put + text.slice(at + length);
       return changed === text || decodeSlot(changed, scope, committee.keys) === undefined;

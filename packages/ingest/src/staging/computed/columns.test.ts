@@ -1,5 +1,5 @@
 import { DuckDBInstance } from '@duckdb/node-api';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { quoteLiteral } from '@scs/protocol/core';
 import { Mapping } from '@scs/protocol/resources';
@@ -122,5 +122,5 @@ test('any call gives a value, a failed row or a refusal of the mapping', async (
       () => true,
       (cause: unknown) => cause instanceof ImportError,
     );
-  await fc.assert(fc.asyncProperty(calls, outcome), { numRuns: 150 });
+  await fc.assert(fc.property(calls, outcome), { numRuns: 150 });
 });

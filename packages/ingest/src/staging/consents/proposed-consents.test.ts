@@ -1,6 +1,6 @@
 /** Generated exports of consents are read by the mapping that is proposed for them (rule C4). */
 import { DuckDBInstance } from '@duckdb/node-api';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { ConsentMapping } from '@scs/protocol/resources';
 import { soak } from '@scs/protocol/testing/long-run.ts';
@@ -84,7 +84,7 @@ const anExport = fc.record({
 test('C4: no proposal grants for an objector, and known words revoke', async () => {
   const seen = { granted: 0, revoked: 0 };
   await fc.assert(
-    fc.asyncProperty(anExport, async ({ permissions, objections, people: later, isReversed, early }) => {
+    fc.property(anExport, async ({ permissions, objections, people: later, isReversed, early }) => {
       const columns = isReversed ? [...objections, ...permissions] : [...permissions, ...objections];
       fc.pre(columns.length > 0);
       const people = [{ objectsIn: -1, word: 0 }, ...later];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { encodeCanonical } from '../../../core/index.ts';
 import { predictorTraining } from '../../../rules/resolution/predictor-plan.ts';
@@ -36,7 +36,7 @@ describe.each([
   const training = predictorTraining([grade, listOf(3), label], 5)!;
   const honest = statesAfter(training, [0n]);
 
-  test('M5: any sums give a model that slices accept, and whose padded size tells nothing', () => {
+  test('M5: any sums give a model that slices accept, and whose padded size tells nothing', async () => {
     const anySum = fc.oneof(fc.constant(0n), fc.bigInt(-(2n ** 36n), 2n ** 36n), fc.bigInt(-(2n ** 126n), 2n ** 126n));
     const property = fc.property(fc.array(anySum, { minLength: 1 }), (numbers) => {
       const states = statesAfter(training, numbers);
@@ -44,12 +44,12 @@ describe.each([
       for (const { rounds, parameters } of states.slice(0, -1))
         expect(acceptsModel(training, rounds, parameters)).toBe(true);
     });
-    fc.assert(property, { numRuns });
+    await fc.assert(property, { numRuns });
   });
 
   test.each(range(training.rounds))(
     "B4, B7: under any numbers as a model, a neighbour stays within round %i's bound",
-    (round) => {
+    async (round) => {
       const length = honest[round - 1]?.parameters.length ?? 0;
       const anyParameter = fc.oneof(fc.nat(5), fc.nat(2 ** 21), fc.integer());
       const anyModel = fc.array(anyParameter, { minLength: length, maxLength: length });
@@ -67,7 +67,7 @@ describe.each([
         expect(dot(change, change)).toBeLessThanOrEqual(BigInt(roundOf(training, round).bound) ** 2n);
         expect(acceptsModel(training, round, [...model, 0])).toBe(false);
       });
-      fc.assert(property, { numRuns });
+      await fc.assert(property, { numRuns });
     },
   );
 

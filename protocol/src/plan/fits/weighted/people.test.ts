@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { fitTraining } from '../../../rules/resolution/fit-plan.ts';
 import { columnsOf } from '../../models/plan.ts';
@@ -18,7 +18,7 @@ test.each<FitSpec>([
   { kind: 'logistic', label: 'y', columns: [number('x'), died] },
   { kind: 'poisson', label: 'y', time: 't', columns: [number('x'), number('t'), { ...number('y'), whole: true }] },
   { kind: 'cox', time: 't', event: 'y', columns: [number('x'), { ...number('t'), step: '2' }, died] },
-])('$kind: no outcome changes a weight, or gets the weighted gradient clipped', (fit) => {
+])('$kind: no outcome changes a weight, or gets the weighted gradient clipped', async (fit) => {
   const resolved = fitTraining({ ...fit, method: 'weighted' });
   if (!resolved.ok) throw new Error(JSON.stringify(resolved.rejection));
   const training = resolved.value;
@@ -27,7 +27,7 @@ test.each<FitSpec>([
       .slice(1, -1)
       .map(({ most }) => fc.integer({ min: Number(most > 20), max: most })),
   );
-  const rows = fc.sample(fc.noBias(outcome), { numRuns: 500, seed: 1 }).map((rest, i) => [200 * i, ...rest, 1]);
+  const rows = (await fc.sample(fc.noBias(outcome), { numRuns: 500, seed: 1 })).map((rest, i) => [200 * i, ...rest, 1]);
   let state: ModelState | undefined;
   for (let round = 0; round < 4; round++) {
     const { add, total } = roundSums(training, round, state?.parameters ?? []);
@@ -41,7 +41,7 @@ test.each<FitSpec>([
   const weightOf = (x: number, rest: readonly number[]): number => personOf([x, ...rest, 1]).outcome.weight;
 
   expect(weightOf(1_000_000, rows[0]!.slice(1, -1))).toBeLessThan(0.2);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.nat(150_000), fc.nat(1_000_000)), outcome, outcome, (x, one, other) => {
       expect(weightOf(x, one)).toBe(weightOf(x, other));
       const vector = new Float64Array(length);
