@@ -1,6 +1,6 @@
 module kube-router
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/Azure/go-ansiterm v0.0.0-20261013165250-51075c6ea6bc // indirect
