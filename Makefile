@@ -25,7 +25,7 @@ needs = type node >/dev/null 2>&1 || { echo "There is no node on the PATH. Insta
 	node tools/scripts/host/needs.mjs $(1)
 # $(call prepare,PART,NEED...) then installs npm's packages: all, or those of the demo.
 prepare = $(call needs,$(2)) && node tools/scripts/host/packages.mjs $(1)
-FOR_TESTS = python-3.11 git
+FOR_TESTS = python git
 FOR_DEMO = python linux-x64 $(if $(CONTEXT),$(if $(REGISTRY),,"context=$(CONTEXT)"),pods)
 ON_CONTEXT = $(if $(CONTEXT),--context="$(CONTEXT)" $(if $(REGISTRY),--registry="$(REGISTRY)") \
 	$(if $(VALUES),--values="$(VALUES)") $(if $(filter 1,$(YES)),--yes) $(if $(filter 1,$(AUTOSCALING)),--autoscaling))
@@ -122,7 +122,7 @@ docs: ## The manual as a site with navigation and search, in build/site
 DIST ?= dist
 .PHONY: release images release-test
 release: ## Plugin, wheels, charts, images, bill of materials and provenance, into dist (docs/operate/releases.md)
-	@$(call prepare,all,python-3.11 linux-x64)
+	@$(call prepare,all,python linux-x64)
 	@node tools/release/main.ts all --out "$(DIST)" $(if $(URL),--url "$(URL)") $(if $(KEY),--key "$(KEY)")
 images: ## The images alone, or those in IMAGES, into dist/images
 	@$(call prepare,all,python linux-x64)
@@ -139,7 +139,7 @@ devnet: ## The embedded Aptos-compatible devnet alone, on 127.0.0.1:8080
 
 .PHONY: format
 format: ## Format the sources
-	@$(call prepare,all,python-3.11)
+	@$(call prepare,all,python)
 	@npm run --silent format
 	@npm run --silent python -- --write
 

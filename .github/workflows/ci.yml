@@ -60,7 +60,7 @@ jobs:
           cache: npm
       - uses: actions/setup-python@v6
         with:
-          python-version: '3.12'
+          python-version-file: .python-version
       - run: make plugin
       - run: cli/build/kubectl-symphony try --data examples/try/north.csv "SELECT sex, avg(creatinine) FROM patient GROUP BY 1"
       - run: make quick SINCE=HEAD~1
@@ -81,6 +81,9 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 26
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - name: Start the Aptos CLI's local network
         working-directory: ${{ runner.temp }}
         run: |

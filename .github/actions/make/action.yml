@@ -18,6 +18,9 @@ runs:
     - uses: actions/setup-node@v5
       with:
         node-version: 26
+    - uses: actions/setup-python@v6
+      with:
+        python-version-file: .python-version
     - uses: actions/cache@v4
       with:
         path: |
@@ -25,8 +28,7 @@ runs:
           ~/.cache/symphony-scs/tools
           ~/.cache/symphony-scs/data
           ~/.cache/symphony-scs/duckdb
-          ~/.cache/symphony-scs/moto-*
-        key: ${{ runner.os }}-${{ runner.arch }}-${{ inputs.target }}-${{ hashFiles('package-lock.json', 'tools/**/*.lock', 'packages/python/requirements-dev.txt') }}
+        key: ${{ runner.os }}-${{ runner.arch }}-${{ inputs.target }}-${{ hashFiles('package-lock.json', '.python-version', 'tools/**/*.lock', 'packages/python/requirements-dev.txt') }}
     - shell: bash
       env:
         WORDS: ${{ inputs.target }} ${{ inputs.variables }}

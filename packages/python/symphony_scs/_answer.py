@@ -59,7 +59,7 @@ class Answer(pd.DataFrame):
         """The bound of each column in which people may be clipped."""
         return {column["name"]: column["bound"] for column in self.json["columns"] if "bound" in column}
 
-    def clipped_values(self) -> "Answer":
+    def clipped_values(self) -> Answer:
         """The numbers with each person counted only up to the bound. Their intervals rest on no model."""
         rows = [row | {name: _clipped(row[name]) for name in self.column_bounds} for row in self.json["rows"]]
         return _answer_of(self.json | {"rows": rows}, self.notes, self.charge)

@@ -52,7 +52,7 @@ class Fit:
     log_rank_p: float | None
     model: dict[str, Any] | None = field(repr=False)
     """The content of the model's file."""
-    without_noise: "Fit | None" = field(repr=False)
+    without_noise: Fit | None = field(repr=False)
     """The same fit without noise, which only a trial has."""
     task_names: tuple[str, ...]
     json: Mapping[str, Any] = field(repr=False)

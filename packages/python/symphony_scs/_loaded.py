@@ -23,7 +23,7 @@ def _version_of(vault: object) -> object:
         return None
     try:
         rows = pd.util.hash_pandas_object(vault)
-    except (TypeError, UnicodeError):
+    except TypeError, UnicodeError:
         # A cell such as a list has no hash, and pandas decodes bytes that stand among other types.
         rows = pd.util.hash_pandas_object(vault.map(repr).set_axis([*map(repr, vault.index)]))
     shape = [*vault.columns, *vault.index.names, *vault.dtypes]
@@ -108,7 +108,7 @@ class Loaded:
                 if "error" in reply:
                     # The last argument is the statement.
                     raise _refusal(reply, frames, arguments[-1])
-            except (PluginError, KeyboardInterrupt):
+            except PluginError, KeyboardInterrupt:
                 self.close()
                 raise
             except ScsError:

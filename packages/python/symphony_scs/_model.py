@@ -135,7 +135,8 @@ def _term_scores(model: Mapping[str, Any], frame: pd.DataFrame) -> Numbers:
     """Scores by a regression or by trees. A row with a missing value gets NaN."""
     terms = np.column_stack([_term(term, _column(frame, term["column"])) for term in model["terms"]])
     total = sum(_leaves(tree, terms) for tree in model["trees"]) if "trees" in model else terms @ model["coefficients"]
-    return np.where(np.isnan(terms).any(axis=1), np.nan, model["intercept"] + total)[:, None]
+    scores: Numbers = np.where(np.isnan(terms).any(axis=1), np.nan, model["intercept"] + total)
+    return scores[:, None]
 
 
 def predict(model: Model, frame: pd.DataFrame) -> Any:

@@ -49,7 +49,7 @@ def _forward(pipe: int, last: bytearray) -> None:
     os.close(pipe)
 
 
-def _stop(process: "subprocess.Popen[str]") -> None:
+def _stop(process: subprocess.Popen[str]) -> None:
     """Closes the plugin's input, on which it removes its files and ends. Kills it if it hangs."""
     with contextlib.suppress(BrokenPipeError), process:
         try:

@@ -22,12 +22,12 @@ const node = () => {
   if (!isAtLeast(version, 26, 0)) return `Node is at version ${version}. Install Node 26 or later, with npm.`;
 };
 
-const python = (minor = 0) => {
+const python = () => {
   const probe = 'import sys, importlib.util as u; print("%d.%d" % sys.version_info[:2], bool(u.find_spec("pip")))';
   const [version, hasPip] = (outputOf('python3', '-c', probe) || '').split(' ');
-  const remedy = "Install Python 3.11 or later with pip, such as Debian's python3-pip or Homebrew's python.";
+  const remedy = "Install Python 3.14 with pip, as with pyenv install 3.14 or Homebrew's python@3.14.";
   if (!version) return `There is no working python3 on the PATH. ${remedy}`;
-  if (!isAtLeast(version, 3, minor)) return `python3 is at version ${version}. ${remedy}`;
+  if (!isAtLeast(version, 3, 14)) return `python3 is at version ${version}. ${remedy}`;
   if (hasPip !== 'True') return `python3 has no pip. ${remedy}`;
 };
 
@@ -136,8 +136,6 @@ const kindCluster = (context) => {
 const CHECKS = {
   node,
   python,
-  // The Python package and its pinned tools need a newer version than the cluster's installers.
-  'python-3.11': () => python(11),
   git,
   'linux-x64': linuxX64,
   containers,

@@ -24,7 +24,7 @@ const CLONE = [
   'tools/scripts/host/*.mjs',
 ];
 const PROGRAMS = {
-  python3: 'echo 3.12 True',
+  python3: 'echo 3.14 True',
   git: 'true',
   unshare: 'true',
   'apt-get': 'true',
@@ -79,8 +79,8 @@ test.each<[command: string, reason: string, machine: Machine]>([
   ['demo SCS_PODS=docker', 'Set it to containers or processes', {}],
   ['release-test', "can't set up network and mount namespaces", UNPRIVILEGED],
   ['demo', 'no working python3', { programs: { python3: undefined } }],
-  ['demo', 'python3 has no pip', { programs: { python3: 'echo 3.12 False' } }],
-  ['quick', 'python3 is at version 3.9', { programs: { python3: 'echo 3.9 True' } }],
+  ['demo', 'python3 has no pip', { programs: { python3: 'echo 3.14 False' } }],
+  ['quick', 'python3 is at version 3.13', { programs: { python3: 'echo 3.13 True' } }],
   ['test', 'no working git', { programs: { git: undefined } }],
   ['demo CONTEXT=minikube', 'as in REGISTRY=', kindWith('x')],
   ['demo CONTEXT=kind-x', 'no kind on the PATH', {}],
