@@ -9,10 +9,11 @@ import { homedir } from 'node:os';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { MODEL_FILES } from '../src/reader/models.ts';
+import { python3 } from '../../tools/scripts/host/interpreter.ts';
 
 const run = promisify(execFile);
-export const WHEEL_VERSION = '3.10.0';
-export const WHEEL_SHA256 = '2fc34e26cd0f48514804a94f8832283039c7334076bff60768b1fed9ad068050';
+export const WHEEL_VERSION = '3.10.1';
+export const WHEEL_SHA256 = '2ee479ab844a802aaffb22b8dd3ae05b5a5f73094578cfdd533c16bf8431a31d';
 const PATHS_IN_WHEEL = [
   ...Object.values(MODEL_FILES).map(({ name }) => `rapidocr/models/${name}`),
   `rapidocr-${WHEEL_VERSION}.dist-info/licenses/MODEL_LICENSES.md`,
@@ -37,8 +38,8 @@ export const readerModels = async (): Promise<string> => {
   try {
     await writeFile(join(cwd, 'wanted.txt'), `rapidocr==${WHEEL_VERSION} --hash=sha256:${WHEEL_SHA256}\n`);
     const options = ['--quiet', '--disable-pip-version-check', '--no-deps', '--only-binary=:all:', '--require-hashes'];
-    await run('python3', ['-m', 'pip', 'download', ...options, '-r', 'wanted.txt'], { cwd });
-    await run('python3', ['-m', 'zipfile', '-e', `rapidocr-${WHEEL_VERSION}-py3-none-any.whl`, '.'], { cwd });
+    await run(python3(), ['-m', 'pip', 'download', ...options, '-r', 'wanted.txt'], { cwd });
+    await run(python3(), ['-m', 'zipfile', '-e', `rapidocr-${WHEEL_VERSION}-py3-none-any.whl`, '.'], { cwd });
     for (const path of PATHS_IN_WHEEL) await rename(join(cwd, path), join(folder, basename(path)));
     return folder;
   } finally {

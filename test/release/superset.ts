@@ -9,8 +9,7 @@ import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 import { freePort } from '@scs/runtime/testing/ports.ts';
 import { say, step } from '../../tools/scripts/host/progress.ts';
-import { run } from '../../tools/scripts/host/run.ts';
-import { installPythonPackages } from '../../tools/bench/python.ts';
+import { installForOlderPython } from '../../tools/bench/python.ts';
 
 const PASSWORD = randomBytes(12).toString('hex');
 /** Each command of Superset takes many seconds to load, so one process does all of this. */
@@ -34,20 +33,19 @@ server.serve_forever()`;
 
 /** Gives its address. `ending` stops it. */
 export const startSuperset = async (ending: AsyncDisposableStack): Promise<string> => {
-  const version = (await run('python3', ['--version'])).trim();
-  assert.match(version, /^Python 3\.1[12]\./, `Superset's packages need Python 3.11 or 3.12, and this is ${version}.`);
   const lock = readFileSync(join(import.meta.dirname, 'superset.lock'), 'utf8');
-  const packages = await installPythonPackages('--no-deps', ...lock.split('\n').filter((line) => /^\w/.test(line)));
+  const pins = lock.split('\n').filter((line) => /^\w/.test(line));
+  const { python, folder } = await installForOlderPython('--no-deps', ...pins);
   const home = ending.use(mkdtempDisposableSync(join(tmpdir(), 'scs-superset-'))).path;
   const port = await freePort();
   const env = {
     PATH: process.env['PATH'],
     HOME: home,
-    PYTHONPATH: packages,
+    PYTHONPATH: folder,
     SUPERSET_HOME: home,
     SUPERSET_SECRET_KEY: randomBytes(32).toString('hex'),
   };
-  const child = spawn('python3', ['-c', START, String(port), PASSWORD], { env, cwd: home });
+  const child = spawn(python, ['-c', START, String(port), PASSWORD], { env, cwd: home });
   const ended = once(child, 'close');
   ending.defer(async () => void (child.kill() && (await ended)));
   let said = '';

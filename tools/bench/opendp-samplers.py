@@ -1,4 +1,4 @@
-"""Samples of OpenDP's discrete mechanisms as JSON, to stand beside ours (rule B7; PyPI opendp 0.16.0). tools/bench/privacy.ts runs it.
+"""Samples of OpenDP's discrete mechanisms as JSON, to stand beside ours (rule B7). tools/bench/privacy.ts runs it.
 
     python3 tools/bench/opendp-samplers.py 100000 laplace:2 gaussian:10
 

@@ -12,6 +12,7 @@ import { chiSquareLimit, chiSquareOf } from '@scs/protocol/testing/privacy/goodn
 import { walkBudget } from '@scs/protocol/testing/privacy/budget-walk.ts';
 import { aFolder, openStore } from '@scs/vault/testing/a-store.ts';
 import { raceRevocations } from '@scs/vault/testing/revocation-race.ts';
+import { python3 } from '../scripts/host/interpreter.ts';
 import { step } from '../scripts/host/progress.ts';
 import { run } from '../scripts/host/run.ts';
 import { leakAmong } from '../../test/privacy/neighbours.ts';
@@ -20,7 +21,7 @@ import { processorMs } from './machine.ts';
 import { installPythonPackages } from './python.ts';
 import type { BenchReport } from './report.ts';
 
-const PACKAGE = 'opendp==0.16.0';
+const PACKAGE = 'opendp==0.17.0';
 const script = resolve(import.meta.dirname, './opendp-samplers.py');
 const mechanisms = [
   { kind: 'laplace', scale: 1 },
@@ -44,7 +45,7 @@ const openDpSamples = async (count: number): Promise<readonly Sample[]> => {
   const args = mechanisms.map(({ kind, scale }) => `${kind}:${scale}`);
   const text = await run(
     'env',
-    [`PYTHONPATH=${await installPythonPackages(PACKAGE)}`, 'python3', script, String(count), ...args],
+    [`PYTHONPATH=${await installPythonPackages(PACKAGE)}`, python3(), script, String(count), ...args],
     {
       timeoutMs: 600_000,
     },

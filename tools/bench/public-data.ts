@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
+import { python3 } from '../scripts/host/interpreter.ts';
 import { run } from '../scripts/host/run.ts';
 import { installPythonPackages } from './python.ts';
 
@@ -26,7 +27,7 @@ export const publicDataSet = async (name: `${string}/${string}`): Promise<string
   const path = join(packages, `${name.replace('/', '-')}.csv`);
   if (existsSync(path)) return path;
   const partial = `${path}.${process.pid}`;
-  await run('python3', ['-c', TO_CSV, packages, name, partial]);
+  await run(python3(), ['-c', TO_CSV, packages, name, partial]);
   await rename(partial, path);
   return path;
 };

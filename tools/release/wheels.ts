@@ -6,6 +6,7 @@ import { cpSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { legalFiles, lockedPin, npmComponent, pinnedComponent } from '../images/components.ts';
+import { python3 } from '../scripts/host/interpreter.ts';
 import { step } from '../scripts/host/progress.ts';
 import { installPythonTools } from '../scripts/host/python.ts';
 import { run } from '../scripts/host/run.ts';
@@ -38,7 +39,7 @@ export const releaseWheels = async (
       for (const name of duckdb)
         cpSync(fetchedAsLocked(name), join(plugin.path, 'node_modules', name), { recursive: true });
       const env = { ...process.env, PYTHONPATH: tools, SCS_WHEEL_PLUGIN: plugin.path, SCS_WHEEL_PLATFORM: platform };
-      await run('python3', ['-m', 'hatchling', 'build', '--target', 'wheel', '--directory', out], {
+      await run(python3(), ['-m', 'hatchling', 'build', '--target', 'wheel', '--directory', out], {
         cwd: repository,
         env,
       });

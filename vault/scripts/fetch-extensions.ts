@@ -7,6 +7,7 @@ import { access, mkdir, mkdtemp, rename, rm } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { python3 } from '../../tools/scripts/host/interpreter.ts';
 
 const run = promisify(execFile);
 export const DUCKDB_VERSION = '1.5.5';
@@ -48,10 +49,10 @@ export const duckdbExtension = async (name: ExtensionName): Promise<string> => {
   const work = await mkdtemp(join(folder, 'fetch-'));
   try {
     const download = '-m pip download --quiet --disable-pip-version-check --no-deps --only-binary=:all:'.split(' ');
-    await run('python3', [...download, '-d', work, `${packageOf(name)}==${DUCKDB_VERSION}`]);
+    await run(python3(), [...download, '-d', work, `${packageOf(name)}==${DUCKDB_VERSION}`]);
     const unpack =
       "import glob,sys,zipfile; zipfile.ZipFile(glob.glob(sys.argv[1]+'/*.whl')[0]).extractall(sys.argv[1])";
-    await run('python3', ['-c', unpack, work]);
+    await run(python3(), ['-c', unpack, work]);
     await rename(join(work, pathInWheel(name)), file);
     return file;
   } finally {

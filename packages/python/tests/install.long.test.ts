@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
 import { releaseWheels } from '../../../tools/release/wheels.ts';
+import { python3 } from '../../../tools/scripts/host/interpreter.ts';
 import { run } from '../../../tools/scripts/host/run.ts';
 import { repository } from '../../../tools/demo/folders.ts';
 
@@ -31,7 +32,7 @@ test.each(Object.keys(SOURCES))(
     using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-pip-'));
     const cwd = folder.path;
     const python = join(cwd, 'venv/bin/python');
-    await run('python3', ['-m', 'venv', 'venv'], { cwd });
+    await run(python3(), ['-m', 'venv', 'venv'], { cwd });
     const install = ['-m', 'pip', 'install', '--quiet', '--no-compile', await SOURCES[source]!(cwd)];
     await run(python, install, { cwd, timeoutMs: INSTALL_MS });
     const env = { PATH: '/nowhere', HOME: cwd };

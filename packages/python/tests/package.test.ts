@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
+import { python3 } from '../../../tools/scripts/host/interpreter.ts';
 import { tryRun } from '../../../tools/scripts/host/run.ts';
 import { repository } from '../../../tools/demo/folders.ts';
 import { pythonEnvironment } from '../testing/environment.ts';
@@ -23,7 +24,7 @@ let printed: string;
 beforeAll(async () => {
   const env = await pythonEnvironment(join(repository, 'cli/src/main.ts'));
   const { stdout, stderr } = await tryRun(
-    'python3',
+    python3(),
     ['-m', 'pytest', '--quiet', '--color=no', '-rA', ...names.map((name) => `${FOLDER}/${name}`)],
     {
       cwd: repository,

@@ -15,10 +15,11 @@ import { extensionsFolder } from '../../../vault/scripts/fetch-extensions.ts';
 import { installPythonPackages } from '../../../tools/bench/python.ts';
 import { startPostgres } from '../../../tools/cluster/postgres.ts';
 import { SEAWEED_KEYS, startSeaweed } from '../../../tools/cluster/seaweed.ts';
+import { python3 } from '../../../tools/scripts/host/interpreter.ts';
 
 export const CATALOGUE_FILE = join(import.meta.dirname, '../../../examples/demo/catalogue.yaml');
 export const PASSWORD = "hunter2 'with\\ quotes";
-const WRITERS = ['deltalake==1.6.6', 'pyiceberg[sql-sqlite]==0.12.0', 'pyarrow==26.0.1', 'openpyxl==3.1.5'];
+const WRITERS = ['deltalake==1.8.0', 'pyiceberg[sql-sqlite]==0.12.0', 'pyarrow==27.0.0', 'openpyxl==3.1.5'];
 
 const startWriters = async (endpoint: string, folder: string, cleanup: AsyncDisposableStack) => {
   const { accessKeyId, secretAccessKey } = SEAWEED_KEYS;
@@ -28,7 +29,7 @@ const startWriters = async (endpoint: string, folder: string, cleanup: AsyncDisp
     AWS_EC2_METADATA_DISABLED: 'true',
   };
   const args = [join(import.meta.dirname, 'writers.py'), endpoint, accessKeyId, secretAccessKey, folder];
-  const child = spawn('python3', args, { env, stdio: ['pipe', 'pipe', 'inherit'] });
+  const child = spawn(python3(), args, { env, stdio: ['pipe', 'pipe', 'inherit'] });
   cleanup.defer(() => void child.kill('SIGKILL'));
   const replies = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   return async (...call: readonly unknown[]): Promise<unknown> => {

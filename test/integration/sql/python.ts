@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseSym } from '@scs/protocol/core';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { python3 } from '../../../tools/scripts/host/interpreter.ts';
 import { tryRun } from '../../../tools/scripts/host/run.ts';
 import { repository } from '../../../tools/demo/folders.ts';
 import { pythonEnvironment } from '../../../packages/python/testing/environment.ts';
@@ -15,7 +16,7 @@ export const pythonFailure = async (system: ConsoleSystem, name: string): Promis
   const group = { KUBECONFIG: kubeconfig, SCS_GENESIS: at('genesis.bin'), SCS_KEYS: at('roastery') };
   const env = { ...(await pythonEnvironment(at('kubectl-symphony'))), ...group };
   const file = join(repository, 'packages/python/tests', name);
-  const { code, stdout, stderr } = await tryRun('python3', ['-m', 'pytest', '--quiet', file], {
+  const { code, stdout, stderr } = await tryRun(python3(), ['-m', 'pytest', '--quiet', file], {
     cwd: repository,
     env,
     timeoutMs: 300_000,

@@ -2,11 +2,12 @@
 import { execSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import { installPythonPackages } from '../../../tools/bench/python.ts';
 import { csv, put, tried } from './tried.ts';
+import { python3 } from '../../../tools/scripts/host/interpreter.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'scs-exports-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -138,7 +139,12 @@ describe('computed columns', () => {
 });
 
 test('the commands that refusals give convert SPSS, Stata, SAS and SQLite', async () => {
-  const env = { ...process.env, PYTHONPATH: await installPythonPackages('pyreadstat==1.3.7', 'pandas==3.1.2') };
+  const env = {
+    ...process.env,
+    // The commands say python3, which must be the one that these packages are for.
+    PATH: [dirname(python3()), process.env['PATH']].join(delimiter),
+    PYTHONPATH: await installPythonPackages('pyreadstat==1.3.9', 'pandas==3.1.2'),
+  };
   const cwd = at("ann's data");
   put(join(cwd, 'README'), '');
   execSync(`python3 "${join(import.meta.dirname, 'write-formats.py')}"`, { cwd, env });

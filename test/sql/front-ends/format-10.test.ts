@@ -20,6 +20,7 @@ import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { pythonEnvironment } from '../../../packages/python/testing/environment.ts';
 import { repository } from '../../../tools/demo/folders.ts';
 import { signerSteps } from './signer-steps.ts';
+import { python3 } from '../../../tools/scripts/host/interpreter.ts';
 
 await loadPostgres();
 
@@ -85,7 +86,7 @@ const python: FrontEnd = async ({ files }, sql) => {
   const NODE_OPTIONS = `${process.env['NODE_OPTIONS'] ?? ''} ${preload}`;
   const env = { ...(await pythonEnvironment(join(repository, 'cli/src/main.ts'))), NODE_OPTIONS };
   const settings = JSON.stringify({ ...files, namespace: 'roastery' });
-  return (await promisify(execFile)('python3', ['-c', PYTHON, settings, sql], { env })).stdout;
+  return (await promisify(execFile)(python3(), ['-c', PYTHON, settings, sql], { env })).stdout;
 };
 
 const submit: FrontEnd = ({ files }, sql) => {

@@ -10,6 +10,7 @@ import { pythonEnvironment } from '../../../packages/python/testing/environment.
 import { repository } from '../../../tools/demo/folders.ts';
 import { aManifest, type SettlingGroup } from './settling-group.ts';
 import { signerSteps } from './signer-steps.ts';
+import { python3 } from '../../../tools/scripts/host/interpreter.ts';
 
 export interface Asked {
   readonly kind: 'report' | 'fit' | 'audience';
@@ -141,7 +142,7 @@ for line in sys.stdin:
 
 export const startPython = async ({ files }: SettlingGroup, ending: AsyncDisposableStack): Promise<FrontEnd> => {
   const env = await pythonEnvironment(`${repository}/cli/src/main.ts`);
-  const python = spawn('python3', ['-c', PYTHON, JSON.stringify(files)], { env, stdio: ['pipe', 'pipe', 'inherit'] });
+  const python = spawn(python3(), ['-c', PYTHON, JSON.stringify(files)], { env, stdio: ['pipe', 'pipe', 'inherit'] });
   ending.defer(() => void python.stdin.end());
   const lines = createInterface(python.stdout)[Symbol.asyncIterator]();
   return async (asked) => {

@@ -10,6 +10,7 @@ import { predict, Predictor, type PredictorColumn, type RawValue } from '@scs/pl
 import { formatDay } from '@scs/protocol/sql';
 import { pythonEnvironment } from '../../../packages/python/testing/environment.ts';
 import { pick, seededRandom } from '../../../packages/trial/src/dummy/random.ts';
+import { python3 } from '../../../tools/scripts/host/interpreter.ts';
 import { run } from '../../../tools/scripts/host/run.ts';
 
 env.wasm.numThreads = 1;
@@ -131,7 +132,7 @@ describe.each([
   });
 
   test('in Python', async () => {
-    const printed = await run('python3', ['-W', 'error', '-c', IN_PYTHON, modelFile, data], {
+    const printed = await run(python3(), ['-W', 'error', '-c', IN_PYTHON, modelFile, data], {
       env: await pythonEnvironment(''),
     });
     expect(JSON.parse(printed)).toEqual(expected);

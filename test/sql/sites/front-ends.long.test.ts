@@ -11,6 +11,7 @@ import { vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { pythonEnvironment } from '../../../packages/python/testing/environment.ts';
 import { repository } from '../../../tools/demo/folders.ts';
 import { SettlingGroup } from '../front-ends/settling-group.ts';
+import { python3 } from '../../../tools/scripts/host/interpreter.ts';
 
 // The library and Python read the real clock. An older genesis would replay every epoch since then for each Task.
 const group = await SettlingGroup.start({ time: Date.now() - 3_600_000 });
@@ -31,7 +32,7 @@ test.each<[string, () => Promise<string>]>([
     'Python',
     async () => {
       const env = await pythonEnvironment(`${repository}/cli/src/main.ts`);
-      return (await promisify(execFile)('python3', ['-c', PYTHON, JSON.stringify(CONNECTION), BY_SITE], { env }))
+      return (await promisify(execFile)(python3(), ['-c', PYTHON, JSON.stringify(CONNECTION), BY_SITE], { env }))
         .stdout;
     },
   ],

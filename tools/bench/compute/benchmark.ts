@@ -13,6 +13,7 @@ import { temporaryFolder, writeQuery } from '@scs/executor/testing/parquet.ts';
 import { programMs, Sandbox, type PlanProgram } from '@scs/protocol/plan';
 import { discreteGaussian, fastGaussian, gaussianVariance } from '@scs/protocol/privacy';
 import { aModule } from '@scs/protocol/testing/modules.ts';
+import { python3 } from '../../scripts/host/interpreter.ts';
 import { run } from '../../scripts/host/run.ts';
 import { seconds, times } from '../figures.ts';
 import { processorMs } from '../machine.ts';
@@ -99,7 +100,7 @@ const underWasmtime = async (folder: string, numbers: Int32Array): Promise<Measu
   await Promise.all([writeFile(module, MODULE), writeFile(records, numbers)]);
   const command = [
     `PYTHONPATH=${await installPythonPackages(WASMTIME)}`,
-    'python3',
+    python3(),
     join(import.meta.dirname, 'under-wasmtime.py'),
     module,
     records,

@@ -1,6 +1,7 @@
 /** Fits plain rows with statsmodels and lifelines. */
 import { join } from 'node:path';
 import * as z from 'zod';
+import { python3 } from '../../scripts/host/interpreter.ts';
 import { run } from '../../scripts/host/run.ts';
 import { installPythonPackages } from '../python.ts';
 
@@ -23,6 +24,6 @@ interface PeerRequest {
 export const peerFits = async (requests: readonly PeerRequest[]): Promise<PeerFit[]> => {
   const env = { ...process.env, PYTHONPATH: await installPythonPackages(...PEERS) };
   const input = JSON.stringify(requests);
-  const printed = await run('python3', [join(import.meta.dirname, 'peers.py')], { env, input, timeoutMs: 600_000 });
+  const printed = await run(python3(), [join(import.meta.dirname, 'peers.py')], { env, input, timeoutMs: 600_000 });
   return z.array(PeerFit).parse(JSON.parse(printed));
 };

@@ -12,7 +12,7 @@ import { temporaryFolder } from '@scs/executor/testing/parquet.ts';
 import { run } from '../../scripts/host/run.ts';
 import { LEFT_OUT, mebibytes, seconds, times } from '../figures.ts';
 import { processorMs } from '../machine.ts';
-import { installPythonPackages } from '../python.ts';
+import { installForOlderPython } from '../python.ts';
 import type { BenchReport } from '../report.ts';
 import type { Step, StepReport } from './step.ts';
 
@@ -118,7 +118,8 @@ const joinPrivately = async (
 
 const timePsi = async (people: number): Promise<number> => {
   const script = [join(import.meta.dirname, 'psi.py'), String(people), String(OVERLAP_SHARE * people)];
-  return Number(await run('env', [`PYTHONPATH=${await installPythonPackages(PSI)}`, 'python3', ...script]));
+  const { python, folder } = await installForOlderPython(PSI);
+  return Number(await run(python, script, { env: { ...process.env, PYTHONPATH: folder } }));
 };
 
 const timeCells = (roles: readonly RoleUsage[], clearMs: number): string[] => {

@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { readerModels } from '../../../executor/scripts/fetch-models.ts';
 import { linesOf, type TextLine } from '../../../executor/src/reader/lines.ts';
 import { loadModels, type Models } from '../../../executor/src/reader/models.ts';
+import { python3 } from '../../scripts/host/interpreter.ts';
 
 export interface OcrOutput {
   readonly pages: readonly (readonly TextLine[])[];
@@ -58,7 +59,7 @@ print(status, used.ru_utime + used.ru_stime, used.ru_maxrss, sep='\\t')`;
  */
 const byTesseract = (file: string): OcrOutput => {
   const command = ['tesseract', file, '-', '--psm', '6', '-c', 'thresholding_method=2', 'tsv'];
-  const { stdout, stderr } = spawnSync('python3', ['-c', MEASURING_SCRIPT, ...command], {
+  const { stdout, stderr } = spawnSync(python3(), ['-c', MEASURING_SCRIPT, ...command], {
     encoding: 'utf8',
     env: { ...process.env, OMP_THREAD_LIMIT: '1' },
   });

@@ -18,7 +18,7 @@ import { groupOf } from '../../../test/sql/purchases.ts';
 import { Submitter } from '../../../test/sql/spending.ts';
 import { RHOS } from '../budgets.ts';
 import { LEFT_OUT, digits, median, quantile } from '../figures.ts';
-import { installPythonPackages } from '../python.ts';
+import { installForOlderPython } from '../python.ts';
 import type { BenchReport, BenchTable } from '../report.ts';
 import { createPurchaseView, purchases } from './data.ts';
 
@@ -159,8 +159,9 @@ const askPeers = async (question: Question, truth: Cells, { db }: Scenario): Pro
     delta: LOSS.delta,
     runs: Math.ceil(PEER_CELLS / keys.length),
   });
-  const env = { ...process.env, PYTHONPATH: await installPythonPackages(...PACKAGES), OPENBLAS_NUM_THREADS: '1' };
-  const output = await run('python3', [join(import.meta.dirname, 'peers.py')], { env, input, timeoutMs: 1_800_000 });
+  const { python, folder } = await installForOlderPython(...PACKAGES);
+  const env = { ...process.env, PYTHONPATH: folder, OPENBLAS_NUM_THREADS: '1' };
+  const output = await run(python, [join(import.meta.dirname, 'peers.py')], { env, input, timeoutMs: 1_800_000 });
   const cellsOfTable = (table: readonly number[]): Cells => new Map(keys.map((key, i) => [key, table[i]!]));
   return PeerOutput.parse(JSON.parse(output)).map(({ bounds, tables }) => ({
     error: errorOf(tables.map(cellsOfTable), truth),

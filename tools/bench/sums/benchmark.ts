@@ -22,13 +22,14 @@ import {
   zeros,
 } from '@scs/protocol/task';
 import { generateKeys, type EnclaveKeys } from '../../../enclave-sidecar/src/keys.ts';
+import { python3 } from '../../scripts/host/interpreter.ts';
 import { run } from '../../scripts/host/run.ts';
 import { LEFT_OUT, median, milliseconds, times } from '../figures.ts';
 import { processorMs } from '../machine.ts';
 import { installPythonPackages } from '../python.ts';
 import type { BenchReport } from '../report.ts';
 
-const FLOWER = 'flwr==1.42.0';
+const FLOWER = 'flwr==1.47.0';
 const SLICES = 10;
 /**
  * The slices form a set, in which each pair shares a mask that cancels in the sum. An open set may
@@ -115,7 +116,7 @@ const medianRound = async (length: number, runs: number): Promise<RoundTimes> =>
 
 const flower = async (length: number, runs: number): Promise<number> => {
   const script = [join(import.meta.dirname, 'flower.py'), ...[SLICES, length, runs].map(String)];
-  const text = await run('env', [`PYTHONPATH=${await installPythonPackages(FLOWER)}`, 'python3', ...script], {
+  const text = await run('env', [`PYTHONPATH=${await installPythonPackages(FLOWER)}`, python3(), ...script], {
     timeoutMs: 600_000,
   });
   return median(z.array(z.number()).parse(JSON.parse(text)));

@@ -12,6 +12,7 @@ import {
   type RawRow,
 } from '@scs/statistics/internal/fit/testing/predictors.ts';
 import { fileRecords, privateFolder, studyPolicy, trialFitter } from '@scs/trial';
+import { python3 } from '../../scripts/host/interpreter.ts';
 import { step } from '../../scripts/host/progress.ts';
 import { run } from '../../scripts/host/run.ts';
 import { publicDataSet } from '../public-data.ts';
@@ -19,7 +20,7 @@ import { installPythonPackages } from '../python.ts';
 import { RHOS } from '../budgets.ts';
 import type { BenchReport } from '../report.ts';
 
-const PEERS = ['lightgbm==4.7.0', 'interpret-core==0.7.8', 'scikit-learn==1.9.1', 'pandas==3.1.2'];
+const PEERS = ['lightgbm==4.7.0', 'interpret-core==0.7.8', 'scikit-learn==1.10.0', 'pandas==3.1.2'];
 const EPSILON = Math.sqrt(2 * RHOS.predictor[0]);
 const VAULTS = [0, 1, 2];
 const PEER_RUNS = 3;
@@ -95,7 +96,7 @@ const rowOf = async ({ title, file, label, drop = [] }: Case, runs: number): Pro
     mu,
     runs: PEER_RUNS,
   });
-  const printed = await run('python3', [join(import.meta.dirname, 'predictor.py')], { env, input, timeoutMs: 900_000 });
+  const printed = await run(python3(), [join(import.meta.dirname, 'predictor.py')], { env, input, timeoutMs: 900_000 });
   const { people, heldOut, lightgbm, ebm } = Split.parse(JSON.parse(printed));
   const cells = cellsOf(await fitsIn(folder.path, runs), heldOut);
   return [title, people.toLocaleString('en-US'), lightgbm.toFixed(3), meanText(ebm), ...cells];

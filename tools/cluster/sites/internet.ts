@@ -9,6 +9,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { nodeAddress } from '../components.ts';
 import { Namespace } from './namespace.ts';
+import { python3 } from '../../scripts/host/interpreter.ts';
 
 /** The API server of the public site. Its load balancers have further addresses of this range. */
 export const publicAddress = '198.51.100.1';
@@ -51,7 +52,7 @@ const waitForAcknowledgement = async (wire: ChildProcess): Promise<void> => {
 };
 
 const startWire = async (outside: Namespace, firewall: Namespace): Promise<ChildProcess> => {
-  const command = ['python3', join(import.meta.dirname, 'wire.py'), String(outside.pid), String(firewall.pid)];
+  const command = [python3(), join(import.meta.dirname, 'wire.py'), String(outside.pid), String(firewall.pid)];
   const wire = firewall.start(command, ['pipe', 'pipe', 'inherit']);
   await waitForAcknowledgement(wire);
   return wire;

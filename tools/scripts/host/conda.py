@@ -15,7 +15,8 @@ def record(line: str) -> RepoDataRecord:
         raise SystemExit(f"{url} has no sha256")
     channel, subdir, file = url.rsplit("/", 2)
     name, version, build = file.removesuffix(".conda").removesuffix(".tar.bz2").rsplit("-", 2)
-    number = int(build.rsplit("_", 1)[-1])
+    # A word may follow the number, as in h5f976f7_2_cpython.
+    number = int([part for part in build.split("_") if part.isdigit()][-1])
     package = PackageRecord(name, version, BuildString(build), number, subdir, sha256=bytes.fromhex(checksum))
     return RepoDataRecord(package, file, url, channel)
 

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { python3 } from './interpreter.ts';
 import { toolsFolder } from './paths.ts';
 import { findIn, pathFolders } from './programs.ts';
 import { step } from './progress.ts';
@@ -9,7 +10,7 @@ import { tryRun, run } from './run.ts';
 import { installing } from './unavailable.ts';
 
 /** The PyPI package that installs conda-forge packages if the machine has no conda client. */
-const RATTLER = 'py-rattler==0.28.0';
+const RATTLER = 'py-rattler==0.30.2';
 
 /** Each lock file has its own folder in the cache, so several versions can coexist. */
 export const prefixOf = (lock: string): string => {
@@ -24,8 +25,8 @@ const withMamba = (mamba: string, lock: string, folder: string, packages: string
 
 const withPython = async (lock: string, folder: string, packages: string): Promise<void> => {
   const modules = join(packages, 'python');
-  const python = findIn(pathFolders(), 'python3');
-  if (python === undefined || (await tryRun(python, ['-m', 'pip', '--version'])).code !== 0)
+  const python = python3();
+  if ((await tryRun(python, ['-m', 'pip', '--version'])).code !== 0)
     throw new Error(
       'please install micromamba, or Python 3 with pip: one of them brings the programs of the cluster from conda-forge',
     );

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { python3 } from './interpreter.ts';
 import { say } from './progress.ts';
 
 const noticeMs = 2_000;
@@ -20,7 +21,7 @@ sys.stdin.read()`;
  */
 export const withLock = async <T>(file: string, work: () => Promise<T>): Promise<T> => {
   await mkdir(dirname(file), { recursive: true });
-  const holder = spawn('python3', ['-I', '-S', '-c', HOLDER, file], {
+  const holder = spawn(python3(), ['-I', '-S', '-c', HOLDER, file], {
     stdio: ['pipe', 'pipe', 'inherit'],
     detached: true,
   });

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { installPackages } from '../../../../tools/scripts/host/conda.ts';
+import { python3 } from '../../../../tools/scripts/host/interpreter.ts';
 import { withLock } from '../../../../tools/scripts/host/lock.ts';
 import { toolsFolder } from '../../../../tools/scripts/host/paths.ts';
 import { step } from '../../../../tools/scripts/host/progress.ts';
@@ -11,8 +12,8 @@ import { installPythonPackages } from '../../../../tools/bench/python.ts';
 import { ensurePsql } from '../../../../tools/cluster/postgres.ts';
 import { starts } from '../../../../tools/cluster/tools/unpack.ts';
 
-const JDBC_VERSION = '42.7.8';
-const COPY_ARTIFACT = 'org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy';
+const JDBC_VERSION = '42.7.15';
+const COPY_ARTIFACT = 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy';
 /** Both of Java's runs are too short for its optimizer to pay off. */
 const QUICK_JAVA = '-XX:TieredStopAtLevel=1';
 
@@ -48,7 +49,7 @@ export const python = async (url: string, script: string, ...args: readonly stri
     .split('\n');
   const packages = await installPythonPackages(...requirements);
   const env = { ...cleanEnvironment(), PYTHONPATH: packages, SCS_URL: url };
-  return run('python3', [join(import.meta.dirname, script), ...args], { env });
+  return run(python3(), [join(import.meta.dirname, script), ...args], { env });
 };
 
 export const jdbc = async (url: string): Promise<string> => {

@@ -1,6 +1,7 @@
 /** Runs R with DBI's driver and reticulate: the machine's, or Debian's from the tool cache. */
 import { copyFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { python3 } from '../../../../tools/scripts/host/interpreter.ts';
 import { run } from '../../../../tools/scripts/host/run.ts';
 import { ensureUnpacked, librariesIn } from '../../../../tools/cluster/tools/unpack.ts';
 
@@ -34,8 +35,7 @@ const fromDebian = async (): Promise<Installation> => {
 
 /** Gives what the script prints. `folder` is its working folder and its home. */
 export const runR = async (script: string, folder: string, environment: NodeJS.ProcessEnv): Promise<string> => {
-  const python = await run('python3', ['-c', 'import sys; print(sys.executable)']);
-  const env = { ...environment, HOME: folder, LC_ALL: 'C.UTF-8', RETICULATE_PYTHON: python.trim() };
+  const env = { ...environment, HOME: folder, LC_ALL: 'C.UTF-8', RETICULATE_PYTHON: python3() };
   const { program, variables } = await fromMachine(env).catch(fromDebian);
   return run(program, FLAGS, { input: script, cwd: folder, env: { ...env, ...variables } });
 };

@@ -2,46 +2,17 @@
  * For tests: S3 and KMS as the Python package moto plays them, in a process of its own; fetched
  * once into the tools' cache.
  */
-import { execFile, spawn, type ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, rename, rm, stat } from 'node:fs/promises';
-import { homedir } from 'node:os';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { CreateKeyCommand, KMSClient } from '@aws-sdk/client-kms';
 import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
 import { freePort } from '@scs/runtime/testing/ports.ts';
 import { clientSettings, type CloudAccess } from '@scs/runtime/cloud';
-import { installing } from '../../../../tools/scripts/host/unavailable.ts';
+import { python3 } from '../../../../tools/scripts/host/interpreter.ts';
+import { toolsFolder } from '../../../../tools/scripts/host/paths.ts';
+import { installPythonBelow } from '../../../../tools/scripts/host/python.ts';
 
-const MOTO = 'moto[server,s3,kms]==5.2.1';
-const run = promisify(execFile);
-
-/** PYTHONPATH that has moto; undefined when Python has it anyway. */
-const findMoto = async (): Promise<string | undefined> => {
-  if (
-    await run('python3', ['-c', 'import moto.server, moto.kms, moto.s3']).then(
-      () => true,
-      () => false,
-    )
-  )
-    return undefined;
-  const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'symphony-scs');
-  const folder = join(cache, 'moto-5.2.1');
-  if (await stat(folder).catch(() => undefined)) return folder;
-  await mkdir(cache, { recursive: true });
-  const partial = await mkdtemp(join(cache, 'moto-'));
-  await run('python3', ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check', '--target', partial, MOTO], {
-    timeout: 300_000,
-  });
-  await rename(partial, folder).catch(async (error: unknown) => {
-    // Another test file was first.
-    if (!(await stat(folder).catch(() => undefined))) throw error;
-    await rm(partial, { recursive: true });
-  });
-  return folder;
-};
-let motoPath: Promise<string | undefined> | undefined;
+const MOTO = 'moto[server,s3,kms]==5.2.7';
 
 export const REGION = 'eu-central-1';
 /** Tries again at once. */
@@ -59,11 +30,12 @@ export class Moto {
   }
 
   static async start(): Promise<Moto> {
-    const [path, port] = await Promise.all([(motoPath ??= installing('moto', findMoto)), freePort()]);
-    const child = spawn('python3', ['-m', 'moto.server', '-H', '127.0.0.1', '-p', String(port)], {
+    const packages = await installPythonBelow(toolsFolder(), [MOTO]);
+    const port = await freePort();
+    const child = spawn(python3(), ['-m', 'moto.server', '-H', '127.0.0.1', '-p', String(port)], {
       env: {
         ...process.env,
-        ...(path !== undefined && { PYTHONPATH: path }),
+        PYTHONPATH: packages,
         MOTO_S3_ALLOW_CROSSACCOUNT_ACCESS: 'true',
       },
       stdio: ['ignore', 'ignore', 'pipe'],
