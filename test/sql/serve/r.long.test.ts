@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { repository } from '../../../tools/demo/folders.ts';
 import { pythonEnvironment } from '../../../packages/python/testing/environment.ts';
 import { cleanEnvironment } from './clients/programs.ts';
-import { runR } from './clients/r.ts';
+import { runR, rWithDriver, rWithReticulate, type Installation } from './clients/r.ts';
 import { PASSWORD, serveSimulated } from './served.ts';
 
 const INSTALL_MS = 900_000;
@@ -14,12 +14,12 @@ const page = readFileSync(join(repository, 'docs/guides/python.md'), 'utf8');
 const [asking = '', ...fitting] = [...page.matchAll(/^```r\n([^]*?)^```/gm)].map(([, code]) => code);
 
 /** Runs the code, and gives the value of its last expression. */
-const valueOf = async <Value>(code: string, environment: NodeJS.ProcessEnv): Promise<Value> => {
+const valueOf = async <Value>(r: Installation, code: string, environment: NodeJS.ProcessEnv): Promise<Value> => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-r-'));
   symlinkSync(join(repository, 'examples'), join(folder.path, 'examples'));
   writeFileSync(join(folder.path, '.scs-password'), `${PASSWORD}\n`);
   const script = `${code}\ncat(jsonlite::toJSON(.Last.value, digits = NA))\n`;
-  return JSON.parse((await runR(script, folder.path, environment)).split('\n').at(-1)!);
+  return JSON.parse((await runR(r, script, folder.path, environment)).split('\n').at(-1)!);
 };
 
 test('DBI gives counts with their intervals, and pays once', { timeout: INSTALL_MS }, async () => {
@@ -27,7 +27,7 @@ test('DBI gives counts with their intervals, and pays once', { timeout: INSTALL_
   const served = await serveSimulated(ending, 2500);
   const code = asking.replace('5433', String(served.port));
   type Buyers = { brand?: string; people: number; low: number; high: number }[];
-  const buyers = await valueOf<Buyers>(`${code}${code}buyers`, cleanEnvironment());
+  const buyers = await valueOf<Buyers>(await rWithDriver(), `${code}${code}buyers`, cleanEnvironment());
   expect(buyers.map(({ brand }) => brand)).toEqual(expect.arrayContaining(['National', 'Private']));
   for (const { brand = null, people, low, high } of buyers) {
     const truth = new Set(served.purchases.filter((one) => one['brand'] === brand).map(({ subject }) => subject)).size;
@@ -46,7 +46,7 @@ test('reticulate fits a model, and rehearses a study', { timeout: INSTALL_MS }, 
       error = unname(c(sqrt(diag(covariance)), (difference$high - difference$low) / 4)))`;
   type Compared = Record<'truth' | 'withoutNoise' | 'value' | 'error', number>[];
   const environment = await pythonEnvironment(join(repository, 'cli/src/main.ts'));
-  const rows = await valueOf<Compared>(fitting.join('') + compared, environment);
+  const rows = await valueOf<Compared>(await rWithReticulate(), fitting.join('') + compared, environment);
   expect(rows).toHaveLength(4);
   for (const { truth, withoutNoise, value, error } of rows) {
     expect(Math.abs(withoutNoise - truth)).toBeLessThan(0.1 * error);

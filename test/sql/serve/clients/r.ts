@@ -1,24 +1,27 @@
-/** Runs R with DBI's driver and reticulate: the machine's, or Debian's from the tool cache. */
+/** Runs R with DBI's driver or with reticulate. */
 import { copyFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { installPackages } from '../../../../tools/scripts/host/conda.ts';
 import { python3 } from '../../../../tools/scripts/host/interpreter.ts';
+import { withLock } from '../../../../tools/scripts/host/lock.ts';
+import { toolsFolder } from '../../../../tools/scripts/host/paths.ts';
 import { run } from '../../../../tools/scripts/host/run.ts';
 import { ensureUnpacked, librariesIn } from '../../../../tools/cluster/tools/unpack.ts';
 
 const FLAGS = ['--vanilla', '--no-echo'];
 
-interface Installation {
+export interface Installation {
   readonly program: string;
   readonly variables?: NodeJS.ProcessEnv;
 }
 
-const fromMachine = async (env: NodeJS.ProcessEnv): Promise<Installation> => {
-  await run('R', FLAGS, { input: 'library(RPostgreSQL); library(reticulate)\n', env });
+const fromMachine = async (): Promise<Installation> => {
+  await run('R', FLAGS, { input: 'library(RPostgreSQL); library(jsonlite)\n', env: { PATH: process.env['PATH'] } });
   return { program: 'R' };
 };
 
 const fromDebian = async (): Promise<Installation> => {
-  const root = await ensureUnpacked('r-cran-rpostgresql', 'r-cran-reticulate');
+  const root = await ensureUnpacked('r-cran-rpostgresql', 'r-cran-jsonlite');
   const home = join(root, 'usr/lib/R');
   // R's starting script and its links name /etc and /usr, so this does their work.
   rmSync(join(home, 'etc/Renviron'), { force: true });
@@ -33,9 +36,27 @@ const fromDebian = async (): Promise<Installation> => {
   return { program: join(home, 'bin/exec/R'), variables };
 };
 
-/** Gives what the script prints. `folder` is its working folder and its home. */
-export const runR = async (script: string, folder: string, environment: NodeJS.ProcessEnv): Promise<string> => {
-  const env = { ...environment, HOME: folder, LC_ALL: 'C.UTF-8', RETICULATE_PYTHON: python3() };
-  const { program, variables } = await fromMachine(env).catch(fromDebian);
-  return run(program, FLAGS, { input: script, cwd: folder, env: { ...env, ...variables } });
+/** The machine's R, or Debian's from the tool cache. conda-forge lacks the driver. */
+export const rWithDriver = (): Promise<Installation> => fromMachine().catch(fromDebian);
+
+/** Debian's reticulate can't start Python 3.12 or later, so this takes conda-forge's. */
+export const rWithReticulate = async (): Promise<Installation> => {
+  const lock = join(import.meta.dirname, 'reticulate.lock');
+  const root = await withLock(join(toolsFolder(), 'reticulate.lock'), () => installPackages('R and reticulate', lock));
+  // R's starting script names the folder of the installation, which has moved since.
+  const home = join(root, 'lib/R');
+  return { program: join(home, 'bin/exec/R'), variables: { R_HOME: home, RETICULATE_PYTHON: python3() } };
 };
+
+/** Gives what the script prints. `folder` is its working folder and its home. */
+export const runR = (
+  { program, variables }: Installation,
+  script: string,
+  folder: string,
+  environment: NodeJS.ProcessEnv,
+): Promise<string> =>
+  run(program, FLAGS, {
+    input: script,
+    cwd: folder,
+    env: { ...environment, HOME: folder, LC_ALL: 'C.UTF-8', ...variables },
+  });
