@@ -47,7 +47,9 @@ export const startSuperset = async (ending: AsyncDisposableStack): Promise<strin
   };
   const child = spawn(python, ['-c', START, String(port), PASSWORD], { env, cwd: home });
   const ended = once(child, 'close');
-  ending.defer(async () => void (child.kill() && (await ended)));
+  ending.defer(async () => {
+    if (child.kill()) await ended;
+  });
   let said = '';
   const listens = new Promise<void>((resolve) => {
     for (const stream of [child.stdout, child.stderr])

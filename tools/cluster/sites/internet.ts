@@ -7,9 +7,9 @@
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
+import { python3 } from '../../scripts/host/interpreter.ts';
 import { nodeAddress } from '../components.ts';
 import { Namespace } from './namespace.ts';
-import { python3 } from '../../scripts/host/interpreter.ts';
 
 /** The API server of the public site. Its load balancers have further addresses of this range. */
 export const publicAddress = '198.51.100.1';
