@@ -3,8 +3,9 @@
  * timeout. When packets are dropped, as after a pod's replacement or a partition, the kernel's
  * backoff would otherwise delay the connection for minutes after the network recovers.
  */
+import { isIP } from 'node:net';
 import { Client, connectivityState, type ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js';
-import { grpcProxyFor } from '@scs/runtime';
+import { grpcProxyFor, NO_SERVER_NAME } from '@scs/runtime';
 import { closeRefusedTunnels } from './refused-tunnels.ts';
 
 /** This exceeds a handshake on a busy machine, and the pause between two attempts. */
@@ -27,6 +28,12 @@ const newClient = (address: string, credentials: ChannelCredentials, options: Ch
   }
 };
 
+/** grpc-js would send an address as the server's name. Our credentials check a server's identity, and not its host. */
+const serverNameFor = (address: string): ChannelOptions => {
+  const host = address.replace(/:\d+$/, '').replaceAll(/[[\]]/g, '');
+  return isIP(host) ? { 'grpc.ssl_target_name_override': NO_SERVER_NAME } : {};
+};
+
 export class ReconnectingChannel {
   readonly #make: () => Client;
   readonly #connectTimeoutMs: number;
@@ -42,7 +49,8 @@ export class ReconnectingChannel {
   ) {
     closeRefusedTunnels();
     // With the global subchannel pool, the new channel would wait for the old one's attempt.
-    this.#make = () => newClient(address, credentials, { ...options, 'grpc.use_local_subchannel_pool': 1 });
+    this.#make = () =>
+      newClient(address, credentials, { ...serverNameFor(address), ...options, 'grpc.use_local_subchannel_pool': 1 });
     this.#connectTimeoutMs = connectTimeoutMs;
     this.#client = this.#begin();
   }

@@ -21,6 +21,8 @@ test.each([
   ['an authority', ['genuine'], { caData }],
   ['no authority', [], {}],
   ['tls-server-name', ['misnamed'], { caData, tlsServerName: OTHER_NAME }],
+  ['an address as tls-server-name', ['genuine'], { caData, tlsServerName: '127.0.0.1' }],
+  ['another address as tls-server-name', [], { caData, tlsServerName: '127.0.0.2' }],
   ['insecure-skip-tls-verify', ['genuine', 'foreign', 'misnamed', 'expired'], { skipTLSVerify: true }],
 ])('with %s, the token goes to %j', async (_, trusted, cluster) => {
   expect(await httpsServersTrusted((url) => ask(url, cluster))).toEqual(trusted);

@@ -2,7 +2,7 @@ import http from 'node:http';
 import https from 'node:https';
 import { isDeepStrictEqual } from 'node:util';
 import type { KubeConfig } from '@kubernetes/client-node';
-import { readAtMost, WOKEN, type Clock } from '@scs/runtime';
+import { readAtMost, serverNameOptions, WOKEN, type Clock } from '@scs/runtime';
 import { ApiError, errorFromReply, networkError } from './errors.ts';
 
 export interface HttpRequest {
@@ -56,7 +56,8 @@ function agentPool(secure: boolean, maxSockets: number): AgentPool {
   return (tls) => {
     if (agent === undefined || !isDeepStrictEqual(tls, madeFor)) {
       const options = { keepAlive: true, keepAliveMsecs: 30_000, maxSockets, maxFreeSockets: MAX_CONNECTIONS };
-      agent = secure ? new https.Agent({ ...options, ...tls }) : new http.Agent(options);
+      const named = tls.servername === undefined ? {} : serverNameOptions(tls.servername);
+      agent = secure ? new https.Agent({ ...options, ...tls, ...named }) : new http.Agent(options);
       madeFor = tls;
     }
     return agent;

@@ -36,3 +36,4 @@ export { writeTerminationMessage } from './termination-message.ts';
 export { ThreadFailure, ThreadPool, type ThreadReply } from './thread-pool.ts';
 export { withoutFormulas } from './spreadsheet.ts';
 export { wallClockIn } from './wall-clock.ts';
+export { NO_SERVER_NAME, serverNameOptions } from './server-name.ts';

@@ -4,7 +4,8 @@
  * replaces that method.
  */
 import tls from 'node:tls';
-import type { KubeConfig } from '@kubernetes/client-node';
+import type { Cluster, KubeConfig } from '@kubernetes/client-node';
+import { serverNameOptions } from '@scs/runtime';
 import type { UserEntry } from './kubeconfig-file.ts';
 
 type Dispatch = (request: { readonly headers: object }, handler: unknown) => boolean;
@@ -18,12 +19,9 @@ interface TlsOptions {
 
 let cachedAuthorities: readonly string[] | undefined;
 
-/** A company's own authority is in the system's store, which Node reads from version 22.15 on. */
-const systemAuthorities = (): readonly string[] | undefined => {
-  if (Object.hasOwn(tls, 'getCACertificates'))
-    cachedAuthorities ??= [...tls.getCACertificates('default'), ...tls.getCACertificates('system')];
-  return cachedAuthorities;
-};
+/** A company's own authority is in the system's store. */
+const systemAuthorities = (): readonly string[] =>
+  (cachedAuthorities ??= [...tls.getCACertificates('default'), ...tls.getCACertificates('system')]);
 
 const withTlsDefaults = (options: TlsOptions, verifiesServer: boolean): object => {
   const ca = options.ca ?? (verifiesServer ? systemAuthorities() : undefined);
@@ -37,8 +35,25 @@ const withImpersonation = (dispatch: Dispatch, user: UserEntry | undefined): Dis
   return (request, handler) => dispatch({ ...request, headers: { ...request.headers, ...headers } }, handler);
 };
 
+type DispatcherOptions = Readonly<Record<'connect' | 'requestTls', object | undefined>> & { readonly type: string };
+
+/** client-node would send an address as the server's name: that of `tls-server-name`, or the server's behind SOCKS. */
+const allowAddressAsName = (config: KubeConfig): void => {
+  const optionsOf = (Reflect.get(config, 'createDispatcherOptions') as (...all: unknown[]) => DispatcherOptions).bind(
+    config,
+  );
+  Reflect.set(config, 'createDispatcherOptions', (cluster: Cluster, tlsOptions: object) => {
+    const options = optionsOf(cluster, tlsOptions);
+    const host = new URL(cluster.server).hostname.replaceAll(/[[\]]/g, '');
+    const name = cluster.tlsServerName ?? (options.type === 'socks' ? host : undefined);
+    const field = options.requestTls ? 'requestTls' : 'connect';
+    return name ? { ...options, [field]: { ...options[field], ...serverNameOptions(name) } } : options;
+  });
+};
+
 /** Makes a loaded `config` keep one dispatcher, as long as its TLS options stay the same. */
 export const reuseConnections = (config: KubeConfig, user: UserEntry | undefined): void => {
+  allowAddressAsName(config);
   const create = (Reflect.get(config, 'createDispatcher') as CreateDispatcher).bind(config);
   const verifiesServer = config.getCurrentCluster()?.skipTLSVerify === false;
   let cached: { readonly key: string; readonly dispatcher: unknown } | undefined;

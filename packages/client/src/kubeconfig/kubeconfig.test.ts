@@ -139,6 +139,8 @@ test.each([
   ['an authority', ['genuine'], pinned],
   ['no authority', [], {}],
   ['tls-server-name', ['misnamed'], { ...pinned, 'tls-server-name': OTHER_NAME }],
+  ['an address as tls-server-name', ['genuine'], { ...pinned, 'tls-server-name': '127.0.0.1' }],
+  ['another address as tls-server-name', [], { ...pinned, 'tls-server-name': '127.0.0.2' }],
   ['insecure-skip-tls-verify', ['genuine', 'foreign', 'misnamed', 'expired'], { 'insecure-skip-tls-verify': true }],
 ])('with %s, the token goes to %j', async (_, trusted, cluster) => {
   expect(await httpsServersTrusted((url) => askCluster({ server: url, ...cluster }))).toEqual(trusted);
