@@ -9,7 +9,7 @@ import { readPhoneNumber } from './phone-numbers.ts';
 import { normalizeName } from './spelling.ts';
 
 /** The version of these rules. After it changes, a Vault reads its subjects' names again. */
-export const NAMING_RULES = '2, libphonenumber-js 1.13.18';
+export const NAMING_RULES = '2, libphonenumber-js 1.13.19';
 /** A Vault that does not say how its subjects are named treats the names as codes. */
 export const CODES: SubjectNaming = { kind: 'code' };
 

@@ -1,7 +1,10 @@
-import { expect, test } from 'vitest';
+import { afterEach, expect, test } from 'vitest';
 import { checkLimits } from './check-limits.ts';
 import { planReport } from './plan-report.ts';
 import { catalogue, postgres } from './testing/few-rows.ts';
+
+// Later files of this worker hold the same instance, and need a running server.
+afterEach(() => postgres.whenReady(() => undefined));
 
 const counting = (condition: string): string => `WITH RECURSIVE c AS (SELECT count(DISTINCT subject) AS n FROM sale),
   r(i) AS (SELECT n::numeric FROM c UNION ALL SELECT i + 1 FROM r ${condition}) SELECT max(i) FROM r`;

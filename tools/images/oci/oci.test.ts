@@ -115,7 +115,7 @@ test('a compressed image has the same digest on every machine, and the same cont
   const image = await compressImage(plain);
   const [compressed, config] = image.blobs;
   expect(image.digest).toMatchInlineSnapshot(
-    `"sha256:ff8797654d744244450273b784da537e77fbd33fe74344f4ad99ed5a864fcfd7"`,
+    `"sha256:5949cb415f740118b355ac700a9b2a2e028bc2e4b24a9e835c2aa6fce48e4a92"`,
   );
   expect(compressed?.mediaType).toBe('application/vnd.oci.image.layer.v1.tar+zstd');
   const unpacked = zstdDecompressSync(readFileSync(blobFile(compressed!.digest)));

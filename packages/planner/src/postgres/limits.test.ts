@@ -4,7 +4,11 @@ import { loadPostgres, readOnly, startPostgres } from './postgres.ts';
 const EXCEEDED = { code: 'ComputeLimitExceeded' };
 const ENDLESS = 'WITH RECURSIVE r(i) AS (SELECT 1::numeric UNION ALL SELECT i + 1 FROM r) SELECT max(i) FROM r';
 
-afterEach(() => void vi.unstubAllEnvs());
+afterEach(async () => {
+  vi.unstubAllEnvs();
+  // Later files of this worker hold the same instance, and need a running server.
+  await loadPostgres();
+});
 
 test('an endless statement is stopped, its rollback hides nothing, and the next caller gets a new server', async () => {
   const postgres = await loadPostgres();

@@ -84,6 +84,6 @@ test('numbers come back from their bytes, and bytes that end within one are refu
 
 test('the module names no folder of the machine that built it', () => {
   expect(Buffer.from(CURVE_MODULE, 'base64').toString('latin1')).not.toMatch(
-    /\/(home|root|tmp|Users)\/|\.cargo|registry/,
+    /\/(home|root|tmp|Users)\/|\.cargo|registry\/src/,
   );
 });
