@@ -42,7 +42,7 @@ export const isFreshProcess = (): boolean => process.send !== undefined;
 /** In a child, reports that it has loaded and waits for the task. Undefined means none comes. */
 export const waitForTask = (signal: AbortSignal): Promise<string | undefined> =>
   new Promise((resolve) => {
-    process.once('message', (task) => resolve(String(task)));
+    process.once('message', (task) => resolve(task as string));
     process.once('disconnect', () => resolve(undefined));
     signal.addEventListener('abort', () => resolve(undefined), { once: true });
     process.send?.(LOADED);

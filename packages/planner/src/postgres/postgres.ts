@@ -120,9 +120,10 @@ const capped = (memory: WasmMemory): (() => boolean) => {
 };
 
 const startServer = async (): Promise<Server> => {
+  const server = await unpacked('server');
   // Other threads check the module while this one unpacks the rest.
   const [pgliteWasmModule, { PGlite, protocol }, shared, dataFolder] = await Promise.all([
-    WebAssembly.compile(await unpacked('server')),
+    WebAssembly.compile(server),
     import('@electric-sql/pglite'),
     unpacked('shared'),
     unpacked('dataFolder'),

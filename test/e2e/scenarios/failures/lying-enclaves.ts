@@ -15,10 +15,11 @@ import { ask, coffees } from '../../installation/tasks.ts';
 
 const HERE = 'test/e2e/challenges';
 
-const lyingImages = async (measurement: string) =>
-  Promise.all([
+const lyingImages = async (measurement: string) => {
+  const [sidecar, vault] = [await imageSpec('scs-enclave-sidecar'), await imageSpec('scs-vault')];
+  return Promise.all([
     assembleImage({
-      ...(await imageSpec('scs-enclave-sidecar')),
+      ...sidecar,
       ref: 'scs.local/scs-enclave-sidecar-liar:test',
       environment: { SCS_TEST_MEASUREMENT: measurement },
       instead: {
@@ -28,11 +29,12 @@ const lyingImages = async (measurement: string) =>
       },
     }),
     assembleImage({
-      ...(await imageSpec('scs-vault')),
+      ...vault,
       ref: 'scs.local/scs-vault-liar:test',
       instead: { 'vault/src/tasks/open-slice.ts': `${HERE}/liar-vault.ts` },
     }),
   ]);
+};
 
 export const lyingEnclaves = scenario('challenges', () => {
   const account = async (identity: string) =>
