@@ -49,7 +49,7 @@ test('it waits for the opt-out list, and leaves out the revoked, the erased and 
     { usage: 'marketing', state: 'granted', time: '2026-03-01T00:06:00.000Z', basis: 'contract' },
   ]);
   expect(await volume.store.database.read((sql) => consentHistory(sql, '2026-01', Date.now()))).toEqual([
-    { usage: 'marketing', month: '2026-03', granted: 2, revoked: 0 },
+    { usage: 'marketing', month: '2026-03', granted: 2, revoked: 0, uncounted: 2 },
   ]);
   expect(vault.loader.report?.sources[0]?.leftOut).toEqual({ erasedRows: 'some' });
   expect(await toldToOperator(vault.loader)).toContain('2 rows of erased subjects');

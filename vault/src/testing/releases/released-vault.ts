@@ -73,7 +73,7 @@ const recordedImports = async (store: VaultStore): Promise<object[]> =>
   (await importReports(store))
     .filter(({ kind, takenBack }) => kind === 'records' && takenBack === null)
     .slice(-5)
-    .toReversed()
+    .toSorted((a, b) => Date.parse(b.time) - Date.parse(a.time))
     .map(({ time, domain, file, rows, stored }) => ({
       time: Date.parse(time),
       table: domain,
