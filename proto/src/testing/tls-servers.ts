@@ -48,6 +48,9 @@ const CERTIFICATES = {
 type Host = keyof typeof CERTIFICATES;
 const key = holder.privateKey.export({ format: 'pem', type: 'pkcs8' });
 
+/** The options of a server at 127.0.0.1 that the test authority vouches for. */
+export const GENUINE_SERVER = { cert: CERTIFICATES['127.0.0.1'].genuine, key };
+
 /** Until the test ends, this process trusts the test authority in place of the public ones. */
 export const trustByDefault = (): void => {
   const before = getCACertificates();

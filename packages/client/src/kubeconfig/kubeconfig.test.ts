@@ -1,17 +1,22 @@
 /** The client must behave as kubectl does. The API server and the proxy are on loopback. */
 import { generateKeyPairSync } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer as createProxy, type IncomingMessage } from 'node:http';
 import { createServer } from 'node:https';
-import { connect as dial } from 'node:net';
+import { connect as dial, createServer as createTcpServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
+import { pipeline } from 'node:stream';
+import { createServer as createTlsServer, type TlsOptions } from 'node:tls';
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import {
+  GENUINE_SERVER,
   httpsServersTrusted,
   OTHER_NAME,
   proxiedServersTrusted,
   TEST_AUTHORITY,
+  trustByDefault,
 } from '@scs/proto/testing/tls-servers.ts';
 import { AUTHORITY, certificate } from '@scs/protocol/testing/enclaves/x509.ts';
 import { close, listen } from '@scs/runtime';
@@ -145,6 +150,36 @@ test.each([
 ])('with %s, the token goes to %j', async (_, trusted, cluster) => {
   expect(await httpsServersTrusted((url) => askCluster({ server: url, ...cluster }))).toEqual(trusted);
 });
+
+/** A proxy that takes every tunnel to the port of `url`. Each `replies` entry answers one message of the handshake. */
+const proxyTo = async (url: string, replies: readonly Uint8Array[], tls?: TlsOptions): Promise<number> => {
+  const serve = async (socket: Socket): Promise<void> => {
+    onTestFinished(() => void socket.destroy());
+    for (const reply of replies) {
+      await once(socket, 'data');
+      socket.write(reply);
+    }
+    pipeline(socket, dial(Number(new URL(url).port), '127.0.0.1'), socket, () => socket.destroy());
+  };
+  const onSocket = (socket: Socket): void => void serve(socket);
+  const server = tls ? createTlsServer(tls, onSocket) : createTcpServer(onSocket);
+  onTestFinished(() => void server.close());
+  return listen(server, { host: '127.0.0.1', port: 0 });
+};
+
+test.each([
+  ['socks5', [Uint8Array.of(5, 0), Uint8Array.of(5, 0, 0, 1, 0, 0, 0, 0, 0, 0)], undefined],
+  ['https', [Buffer.from('HTTP/1.1 200 OK\r\n\r\n')], GENUINE_SERVER],
+])(
+  'behind a proxy of %s at an IP address, the token goes to the genuine server alone',
+  async (scheme, replies, tls) => {
+    trustByDefault();
+    const trusted = await httpsServersTrusted(async (url) =>
+      askCluster({ server: url, 'proxy-url': `${scheme}://127.0.0.1:${await proxyTo(url, replies, tls)}`, ...pinned }),
+    );
+    expect(trusted).toEqual(['genuine']);
+  },
+);
 
 test('behind proxy-url, the token goes to the genuine server alone', async () => {
   const trusted = await proxiedServersTrusted((url, via) => askCluster({ server: url, 'proxy-url': via, ...pinned }));
