@@ -30,7 +30,7 @@ const tuneV8ForPostgres = (): void => {
   // only copy them around.
   setFlagsFromString('--semi-space-growth-factor=16');
   // Another V8 may not know these flags, and would complain on standard error.
-  if (process.versions.node.startsWith('24.')) {
+  if (process.versions.node.startsWith('26.')) {
     // Keep PostgreSQL's memory from triggering full garbage collections. Validate its functions
     // lazily, because most of them never run.
     setFlagsFromString('--external-memory-accounted-in-global-limit --wasm-lazy-validation');

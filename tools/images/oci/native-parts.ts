@@ -17,7 +17,7 @@ export const readerParts: Parts = {
   packages: [
     { name: 'onnxruntime-node', only: new RegExp(`^(dist/.*\\.js$|bin/napi-v6/linux/${process.arch}/)`) },
     { name: 'onnxruntime-common', only: /^dist\/cjs\/.*\.js(on)?$/ },
-    { name: '@hyzyla/pdfium', only: /^(LICENSE\.md|dist\/(index\.esm\.js|pdfium\.wasm))$/ },
+    { name: '@hyzyla/pdfium', only: /^((LICENSE|THIRD_PARTY_NOTICES)\.md|dist\/(index\.esm\.js|pdfium\.wasm))$/ },
     { name: 'libheif-js', only: /^libheif-wasm\/(LICENSE|libheif-bundle\.js)$/ },
     'sharp',
     'detect-libc',
