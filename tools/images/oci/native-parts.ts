@@ -21,6 +21,7 @@ export const readerParts: Parts = {
     { name: 'libheif-js', only: /^libheif-wasm\/(LICENSE|libheif-bundle\.js)$/ },
     'sharp',
     'detect-libc',
+    'semver',
     '@img/colour',
     `@img/sharp-linux-${process.arch}`,
     `@img/sharp-libvips-linux-${process.arch}`,
