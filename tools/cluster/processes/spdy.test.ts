@@ -16,7 +16,8 @@ const conversation = async (streams: readonly { type: string; data: Uint8Array }
   const frames: Buffer[] = [];
   for (const [i, { type }] of streams.entries()) {
     await new Promise((done) => zlib.write(Buffer.concat([uint32(1), sized('streamtype'), sized(type)]), done));
-    frames.push(frameOf(SYN_STREAM, 0, Buffer.concat([uint32(2 * i + 1), Buffer.alloc(6), zlib.read()])));
+    const headers = zlib.read(zlib.readableLength);
+    frames.push(frameOf(SYN_STREAM, 0, Buffer.concat([uint32(2 * i + 1), Buffer.alloc(6), headers])));
   }
   return Buffer.concat([...frames, ...streams.map(({ data }, i) => frameOf(2 * i + 1, FIN, data))]);
 };

@@ -284,7 +284,9 @@ test("the masters' refusals name the form's fields", async () => {
   expect(await refusalOf({ ...question(audience), maxFee: '0.1' })).toMatch(
     /above "Highest fee" 0.1 SYM. Raise "Highest/,
   );
-  expect(await refusalOf(question(audience.usage('analytics')))).toBe('An audience is for marketing, not analytics.');
+  expect(await refusalOf(question(audience.usage('analytics')))).toBe(
+    'The question is not valid: an audience is for usage marketing, not analytics.',
+  );
 });
 
 test('the editor quotes an error in percent and the questions to come', async () => {
