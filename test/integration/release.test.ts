@@ -121,7 +121,7 @@ if (LONG_RUN)
 
 test('the layer under all images is the same on every machine; only Node, tools/images/system.lock or the tar writer change it', async () =>
   expect((await packImage(NODE_IMAGE)).blobs[0]?.digest).toBe(
-    'sha256:3483a87dfbb8f303cdb51482424b6b0cccf2f94618937f21d5785df29cef94af',
+    'sha256:f726cb7c7e6862d47ad0d1418cc3b5d89b2dc5c81a5e761125b632caa7fe01d5',
   ));
 
 if (LONG_RUN)

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { duplexPair } from 'node:stream';
+import { duplexPair, type Duplex } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { constants, createDeflate } from 'node:zlib';
 import * as fc from 'fast-check';
@@ -28,6 +28,9 @@ const connected = (onStream: StreamHandler) => {
   return { caller: caller.resume(), node };
 };
 
+/** An iterator would destroy the half-open stream at its end, and with it the connection of the others. */
+const bytesOf = (stream: Duplex): Promise<Buffer> => buffer(stream.iterator({ destroyOnReturn: false }));
+
 const someStreams = fc.array(fc.record({ type: fc.string(), data: fc.uint8Array() }), { minLength: 1 });
 
 test('each stream gets its own headers and bytes, however the network cuts them', () =>
@@ -35,7 +38,9 @@ test('each stream gets its own headers and bytes, however the network cuts them'
     fc.property(someStreams, fc.integer({ min: 1, max: 50 }), async (streams, size) => {
       const received: Promise<object>[] = [];
       const { caller, node } = connected((headers, stream) =>
-        received.push(buffer(stream).then((data) => ({ type: headers.get('streamtype'), data: new Uint8Array(data) }))),
+        received.push(
+          bytesOf(stream).then((data) => ({ type: headers.get('streamtype'), data: new Uint8Array(data) })),
+        ),
       );
       const bytes = await conversation(streams);
       for (let at = 0; at < bytes.length; at += size)
