@@ -112,3 +112,12 @@ test.each([
     expect(got).toContain(outcome);
   },
 );
+
+test("a formula's term vault stands for the Vaults that the cluster shows", async () => {
+  const places = ['b/b', 'a/a'].map((vault) => anOffer(vault, { classes: ['query', 'train'] }));
+  const { settings } = await aCluster({ person: { body: { status: { places } } } }, { keys });
+  const fit = { kind: 'linear', formula: 'age ~ vault' };
+  const asked = { class: 'train', sql: 'SELECT subject, age FROM person', fit };
+  const { spec } = await planManifest(...inputsOf(asked, {}, 'refuse', settings));
+  expect(spec.fit!.columns).toContainEqual(expect.objectContaining({ name: 'vault', values: ['a/a', 'b/b'] }));
+});

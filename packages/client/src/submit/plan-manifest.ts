@@ -21,20 +21,25 @@ import {
   type Note,
 } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
+import type { FitSpec } from '@scs/protocol/plan';
 import { DEFAULT_QUORUM, EpsilonText, type TaskSpec } from '@scs/protocol/resources';
 import { removedTrainingProblem } from '@scs/protocol/rules';
 import { decodeReportPlan, encodeSqlPlan, tablesOf, type JoinMember } from '@scs/protocol/sql';
 import {
   asksEachSite,
+  fitOfRows,
   nextToAsk,
+  parseFormula,
   planAudience,
   planFit,
   planMismatch,
   planReport,
+  planRows,
   reportBehind,
   todayOf,
   withKeysOf,
   withNewestMethod,
+  type PlannedFit,
   type Report,
   type SqlSource,
 } from '@scs/planner';
@@ -61,7 +66,7 @@ import { refuse } from './resolve-task.ts';
 import { rulesFor, type PlanOptions } from './plan-options.ts';
 import { quotePlannedFit } from '../fit/in-group.ts';
 import { asFitQuote } from '../fit/joined/ask.ts';
-import { fitTerms } from '../fit/quote.ts';
+import { fitTerms, vaultNamesOf } from '../fit/quote.ts';
 import { quoteAudience } from './audience.ts';
 import { readOffers, readOrAssume, readReportContext, viewOf, type GroupView } from '../offers/group-view.ts';
 import { deprecationsIn, lastingNotes, quoteAt, withObstacleNoted, type Quote } from '../sql/quote/quote.ts';
@@ -408,6 +413,16 @@ const planManifestReport = async (planning: Planning, source: SqlSource): Promis
   return (await withOwnPlan(planning, spec, ofOwnPlan)) ?? withNewPlan(planning, spec, report);
 };
 
+/** A formula's term `vault` stands for the Vaults that would be asked, unless the manifest was planned before. */
+const planManifestFit = async (planning: Planning, source: SqlSource, fit: FitSpec): Promise<PlannedFit> => {
+  const { manifest, rules, postgres, today } = planning;
+  const hasVaultTerm = fit.formula !== undefined && parseFormula(fit.formula).features.includes('vault');
+  if (fit.columns || !hasVaultTerm) return planFit(source, fit, rules.catalogue, postgres, today);
+  const rows = planRows(source, rules.catalogue, postgres, today);
+  const terms = fitTerms(rows, { ...fit, ...requestOf(planning, withSignedText(manifest, rows)) });
+  return fitOfRows(rows, fit, vaultNamesOf(await inGroup(planning, (view) => readOffers(rows, terms, view))));
+};
+
 /** Plans an audience, a fit or a report, and pays nothing. Returns a spec without SQL unchanged. Throws ScsError. */
 export const planOrOpen = async (
   userSettings: Settings,
@@ -443,7 +458,7 @@ export const planOrOpen = async (
   if (!written || !fit) return planManifestReport(planning, source);
   const lookalike = planLookalike(source, written, inForce.catalogue, postgres, today);
   if (lookalike) return planOrOpen(userSettings, asJoin(manifest, lookalike), genesis, missingBounds, options);
-  const planned = planFit(source, fit, inForce.catalogue, postgres, today);
+  const planned = await planManifestFit(planning, source, fit);
   const complete = { ...withSignedText(manifest, planned), fit: planned.fit, sqlPlan: encodeSqlPlan(planned.plan) };
   return withQuote(planning, complete, planned.warnings, async (request, view) => {
     const asked = { ...written, ...request };
