@@ -14,13 +14,14 @@ export interface Machine {
 }
 
 /**
- * The first two flags make V8 compile WebAssembly completely and once, before it sees a record.
+ * The first three flags make V8 compile WebAssembly completely and once, before it sees a record.
  * Otherwise one subject's records could decide whether a function is compiled, and how long that
- * takes (B4). With the other two, a range's buffers start no garbage collection of their own,
- * because run-memory.ts counts them.
+ * takes (B4). Without the third, V8 also aborts at a module whose functions call each other. With
+ * the other two, a range's buffers start no garbage collection of their own, because run-memory.ts
+ * counts them.
  */
 export const EXECUTOR_V8_FLAGS =
-  '--no-liftoff --no-wasm-lazy-compilation --external-memory-accounted-in-global-limit --heap-growing-percent=100';
+  '--no-liftoff --no-wasm-lazy-compilation --no-wasm-deopt --external-memory-accounted-in-global-limit --heap-growing-percent=100';
 
 const PROBE = {
   sql: 'SELECT sum(n) FROM (SELECT sum(i) AS n FROM range(50000) AS t(i) GROUP BY hash(i) % 4096)',

@@ -8,7 +8,8 @@ const MIN_RECORDS = 50_000;
 export const optimiseKernelsEagerly = (): void =>
   wrapCompiling((compile, records) => {
     if (records < MIN_RECORDS) return compile();
-    setFlagsFromString('--no-liftoff --no-wasm-lazy-compilation');
+    // Without Liftoff's feedback, V8 aborts where it would prepare a function for deoptimising.
+    setFlagsFromString('--no-liftoff --no-wasm-lazy-compilation --no-wasm-deopt');
     try {
       return compile();
     } finally {
