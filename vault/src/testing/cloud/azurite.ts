@@ -18,7 +18,7 @@ import { freePort } from '@scs/runtime/testing/ports.ts';
 import { installing } from '../../../../tools/scripts/host/unavailable.ts';
 import { signIn } from '../../azure/sign-in.ts';
 
-const VERSION = '3.37.0';
+const VERSION = '3.38.0';
 const ACCOUNT = 'alder';
 const TENANT = '11111111-1111-1111-1111-111111111111';
 const CLIENT = '22222222-2222-2222-2222-222222222222';
@@ -103,6 +103,8 @@ export const startAzurite = async (scheme: 'http' | 'https', cleanup: AsyncDispo
   const entra = scheme === 'https' ? await startEntra(folder, cleanup) : undefined;
   const port = await freePort();
   const flags = `--blobHost 127.0.0.1 --blobPort ${port} --disableTelemetry --inMemoryPersistence --silent`.split(' ');
+  // Azurite's releases lag behind the SDK's version of the API, which it would refuse.
+  flags.push('--skipApiVersionCheck');
   const child = spawn(process.execPath, [program, ...flags, ...(entra?.flags ?? [])], {
     cwd: folder,
     env: { AZURITE_ACCOUNTS: `${ACCOUNT}:${ACCOUNT_KEY}` },
