@@ -8,11 +8,11 @@ const MIN_RECORDS = 50_000;
 export const optimiseKernelsEagerly = (): void =>
   wrapCompiling((compile, records) => {
     if (records < MIN_RECORDS) return compile();
-    // Without Liftoff's feedback, V8 aborts where it would prepare a function for deoptimising.
-    setFlagsFromString('--no-liftoff --no-wasm-lazy-compilation --no-wasm-deopt');
+    // Without Liftoff's feedback, V8 aborts where it would inline a call.
+    setFlagsFromString('--no-liftoff --no-wasm-lazy-compilation --no-wasm-inlining');
     try {
       return compile();
     } finally {
-      setFlagsFromString('--liftoff --wasm-lazy-compilation');
+      setFlagsFromString('--liftoff --wasm-lazy-compilation --wasm-inlining');
     }
   });
