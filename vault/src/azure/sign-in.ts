@@ -1,5 +1,6 @@
 /** Signs in to a storage account. Only this module loads Microsoft's SDK. */
 import { readFile } from 'node:fs/promises';
+import { Agent } from 'node:https';
 import { join } from 'node:path';
 import { WorkloadIdentityCredential } from '@azure/identity';
 import {
@@ -17,6 +18,9 @@ import { CloudError } from '@scs/runtime/cloud';
 const CLOCK_SKEW_MS = 15 * 60_000;
 const KEY_REUSE_MS = 3_600_000;
 
+/** The SDK's own agent for proxies drops some of its connections before the handshake. */
+const withNodeAgent = (): { agent: Agent } => ({ agent: new Agent({ keepAlive: true, proxyEnv: process.env }) });
+
 /**
  * Returns the Secret's account key, or else the pod's workload identity. The SDK's default chain is
  * not used, because it would fall back on the node's own identity.
@@ -28,7 +32,7 @@ const credentialOf = async (
   const key = secretFolder && (await readFile(join(secretFolder, 'azure-account-key'), 'utf8').catch(() => ''));
   if (key) return new StorageSharedKeyCredential(account, key.trim());
   if (['AZURE_CLIENT_ID', 'AZURE_TENANT_ID', 'AZURE_FEDERATED_TOKEN_FILE'].every((name) => process.env[name]))
-    return new WorkloadIdentityCredential({ disableInstanceDiscovery: true });
+    return new WorkloadIdentityCredential({ disableInstanceDiscovery: true, ...withNodeAgent() });
   throw new CloudError(
     'CloudRefused',
     `there are no credentials for account ${account}: turn on the cluster's workload identity and annotate spec.serviceAccountName with azure.workload.identity/client-id, or give azure-account-key in spec.cloudSecret`,
@@ -69,7 +73,8 @@ export const signIn = async (place: AzureLocation, secretFolder: string | undefi
   const { account, endpoint = `https://${account}.blob.core.windows.net` } = place;
   const credential = await credentialOf(account, secretFolder);
   // The SDK would also repeat a write whose answer was lost, so the bucket does the retries.
-  const service = new BlobServiceClient(endpoint, credential, { retryOptions: { maxTries: 1 } });
+  const options = { retryOptions: { maxTries: 1 }, ...(endpoint.startsWith('https:') && withNodeAgent()) };
+  const service = new BlobServiceClient(endpoint, credential, options);
   const container = service.getContainerClient(place.container);
 
   const delegationKeys = new DelegationKeyCache(service);
