@@ -103,7 +103,8 @@ describe.each(soak({ short: [1], long: [1, 2, 3, 4, 5] }))('seed %i', (seed) => 
     const spec = SPECS[kind] ?? (await filled(kind === 'Registration' ? toLeave(ofSpec) : ofSpec, () => 'plain'));
     await cluster.create<Stored>({ apiVersion, kind, metadata: { ...metadata, annotations }, spec });
     try {
-      const [first, second] = [await filled(schema, texts), await filled(schema, texts)];
+      const first = await filled(schema, texts);
+      const second = await filled(schema, texts);
       const applied = await cluster.applyStatus<Stored>({ apiVersion, kind, metadata, status: first });
       // The API server merges an apply with the default status.
       const { conditions, ...others } = asStored(first) as { conditions?: unknown[] };

@@ -2,7 +2,7 @@
  * PostgreSQL inside this process: its parser, and PGlite for everything that needs no private row.
  * The packages load on first use, so other commands don't pay for them. All calls are synchronous.
  */
-import zlib from 'node:zlib';
+import { zstdDecompressSync } from 'node:zlib';
 import type { Node, RawStmt, ScanToken } from 'libpg-query';
 import { postgresFile, type PostgresFile } from '../../postgres-files.ts';
 import { ScsError } from '../errors.ts';
@@ -63,7 +63,7 @@ const PAGE_BYTES = 64 * 1024;
 const CHUNK_BYTES = 10 * 1024 ** 2;
 
 const unpacked = async (name: PostgresFile): Promise<Uint8Array<ArrayBuffer>> =>
-  zlib.zstdDecompressSync(await postgresFile(name), { chunkSize: CHUNK_BYTES });
+  zstdDecompressSync(await postgresFile(name), { chunkSize: CHUNK_BYTES });
 
 const withoutPositions = (key: string, value: unknown): unknown =>
   /(location|list_start|list_end|stmt_len)$/.test(key) ? undefined : value;

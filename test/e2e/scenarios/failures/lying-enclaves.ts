@@ -16,7 +16,8 @@ import { ask, coffees } from '../../installation/tasks.ts';
 const HERE = 'test/e2e/challenges';
 
 const lyingImages = async (measurement: string) => {
-  const [sidecar, vault] = [await imageSpec('scs-enclave-sidecar'), await imageSpec('scs-vault')];
+  const sidecar = await imageSpec('scs-enclave-sidecar');
+  const vault = await imageSpec('scs-vault');
   return Promise.all([
     assembleImage({
       ...sidecar,
