@@ -140,7 +140,8 @@ export class Year {
       timeZone: this.#pick(Object.keys(OFFSET_HOURS)),
       hour: this.#pick([5, 6, 7]),
       period: { answers: 0, hasWorked: false },
-      changed: new Set(),
+      // An earlier schedule that still waits for its first run is new to this one too.
+      changed: new Set([...this.#reports.keys()].filter((name) => !this.#signer.task(name)!.status?.share)),
     };
     const privacy =
       this.#reports.size > 0 ? this.#pick([undefined, undefined, { budget: '0.5%' }, { budget: '5%' }]) : undefined;
