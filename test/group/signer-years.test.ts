@@ -14,7 +14,7 @@ const RHYTHMS = soak({ short: WEEKLY, long: [...WEEKLY, [1, 3, 5], [0, 1, 2, 3, 
 const SEEDS = soak({ short: 1, long: 6 });
 /** From here on, each of the short run's years meets all of these situations. */
 const FIRST_SEED = 3;
-const SITUATIONS = ['run', 'retry', 'lowered', 'advice', 'unprintable'];
+const SITUATIONS = ['run', 'retry', 'lowered', 'advice', 'unprintable', 'batch', 'endless', 'restart after a step'];
 
 const shipped = async (name: string): Promise<Policy> => (await policyOption({ text: () => name }))!;
 

@@ -51,6 +51,22 @@ test.for([
   expect(WHOLE - signer.masters.budget().left).toBeLessThanOrEqual(WHOLE / 2);
 });
 
+test('equal schedules that have all waited for the renewal get equal shares then', async () => {
+  const signer = aSigner();
+  signer.clock.advance(340 * DAY_MS);
+  signer.masters.spentOutside = WHOLE;
+  const names = applyMany(signer, 10, { schedule: WEEKLY });
+  await inRounds(signer, names);
+  expect(names.map((name) => signer.shown(name))).toEqual(names.map(() => 'Reconciling ScheduleLimitReached'));
+
+  signer.masters.spentOutside = 0;
+  signer.clock.advance(30 * DAY_MS);
+  await inRounds(signer, names);
+  expect(names.map((name) => signer.shown(name))).toEqual(names.map(() => READY));
+  const paid = names.map((name) => paidBy(signer, name));
+  expect(Math.max(...paid) - Math.min(...paid)).toBeLessThanOrEqual(1);
+});
+
 test('schedules that come after a first step leave that run its whole quote', async () => {
   const signer = aSigner();
   signer.clock.advance(340 * DAY_MS);

@@ -177,30 +177,36 @@ const spread = (bid: Bid, amount: number, { budget, pool }: Allocation, nowMs: n
   return { ...share, endsAtMs: isOwedUnpaid ? claim.owedSinceMs : firstExcessMs(isTooMuch, nowMs, pool.untilMs) };
 };
 
-/** The most that each run can take beside the others, so that none waits for an instalment. */
+/**
+ * The most that each run can take beside the others, so that none waits for an instalment. The `peers` are still to be
+ * fitted, and give up the same part.
+ */
 const mostBetweenInstalments = (
   claim: Claim,
   share: Share,
   others: readonly Holding[],
   { budget, pool }: Allocation,
+  peers: readonly Holding[] = [],
 ): number => {
   const limits = stretchesOf(budget, pool.untilMs)
     .slice(0, -1)
     .map(({ endMs, arrived }) => {
       const runs = runsBefore(claim, Math.min(endMs, share.endsAtMs ?? Infinity));
       const room = budget.left + (budget.awaited ?? 0) + arrived - heldBefore(others, endMs) + claim.paid;
-      return runs === 0 ? Infinity : Math.floor(room / runs);
+      return runs === 0 ? Infinity : Math.floor(room / (runs + heldBefore(peers, endMs) / share.perRun));
     });
   return Math.min(...limits);
 };
 
+const mayShrink = ({ fixed, demand }: Bid): boolean => !fixed && !demand.isNamed;
+
 /** A default share gives up half at most, to fit between the instalments. A running one keeps what it had. */
-const fitted = ({ demand, fixed }: Bid, share: Share, most: number): Share => {
+const fitted = (bid: Bid, share: Share, most: number): Share => {
+  const { fixed } = bid;
   if (share.perRun <= most) return share;
   if (fixed && fixed.perRun < share.perRun)
     return { ...share, perRun: Math.max(fixed.perRun, most), isAhead: fixed.isAhead };
-  const mayShrink = !fixed && !demand.isNamed && most >= share.perRun / 2;
-  if (mayShrink) return { ...share, perRun: most };
+  if (mayShrink(bid) && most >= share.perRun / 2) return { ...share, perRun: most };
   const isNoMore = fixed && (share.endsAtMs ?? Infinity) <= (fixed.endsAtMs ?? Infinity);
   return { ...share, isAhead: isNoMore ? fixed.isAhead : true };
 };
@@ -230,11 +236,17 @@ const holdingsOf = (
     holdings.set(bid, { ...holding, share: afterMove(holding, others, allocation) });
   }
   const changed = bids.filter((bid) => !bid.fixed || amounts.get(bid) !== bid.held);
-  for (const bid of changed.toSorted((a, b) => Number(!a.fixed) - Number(!b.fixed))) {
-    const { claim, fixed } = bid;
+  const unfitted = changed
+    .toSorted((a, b) => Number(!a.fixed) - Number(!b.fixed))
+    .map((bid) => {
+      const amount = amounts.get(bid)! + Math.min(bid.fixed?.perRun ?? 0, bid.claim.paid);
+      return { bid, claim: bid.claim, share: spread(bid, amount, allocation, nowMs) };
+    });
+  for (const [index, { bid, claim, share: even }] of unfitted.entries()) {
+    const { fixed } = bid;
     holdings.delete(bid);
-    const even = spread(bid, amounts.get(bid)! + Math.min(fixed?.perRun ?? 0, claim.paid), allocation, nowMs);
-    const share = fitted(bid, even, mostBetweenInstalments(claim, even, [...holdings.values()], allocation));
+    const peers = mayShrink(bid) ? unfitted.slice(index + 1).filter((later) => mayShrink(later.bid)) : [];
+    const share = fitted(bid, even, mostBetweenInstalments(claim, even, [...holdings.values()], allocation, peers));
     const isLowered = fixed && newcomer && share.perRun < fixed.perRun;
     const lowered = isLowered && { from: fixed.lowered?.from ?? fixed.perRun, forTask: newcomer.claim.record.name };
     holdings.set(bid, { claim, share: { ...share, lowered: lowered || fixed?.lowered } });

@@ -1,4 +1,4 @@
-/** Fake masters that keep a policy's odometer, end each Task at once, and have outages. */
+/** Fake masters that keep a policy's odometer, and have outages. A Task ends at once, unless `firstStatus` is changed. */
 import { ScsError } from '@scs/client/core';
 import { DAY_MS } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
@@ -8,7 +8,7 @@ import { budgetUnder, withAwaited } from '../masters/budget.ts';
 import type { VerifiedAnswer } from '../masters/masters.ts';
 import type { RunQuote } from '../masters/next-step.ts';
 import type { Budget, QuestionRecord, Step } from '../records.ts';
-import { COMPLETED, FakeMasters, OUTAGE } from './fake-masters.ts';
+import { aSignedTask, COMPLETED, FakeMasters, OUTAGE, RUNNING } from './fake-masters.ts';
 
 /** Budgets come back with the end of an epoch, which is this long after midnight. */
 const RENEWAL_LAG_MS = (14 * DAY_MS) / 24;
@@ -24,7 +24,10 @@ export class CalendarMasters extends FakeMasters {
   outage: 'vault' | 'escrow' | undefined;
   /** The next result for each of these questions' names can never be printed. */
   readonly unprintable = new Set<string>();
+  /** The statements of these questions never end, in their planning or in their printing. */
+  readonly endless = new Map<string, 'planning' | 'printing'>();
   readonly whole: number;
+  readonly #computed = new Set<string>();
   readonly #spoilt = new Set<string>();
   readonly #spent = new Map<number, number>();
   readonly #policy: Policy;
@@ -55,6 +58,21 @@ export class CalendarMasters extends FakeMasters {
     this.obstacle = undefined;
   }
 
+  /** Ends the Tasks that run, and says whether there were any. */
+  completeRunning(): boolean {
+    const running = [...this.tasks].filter(([, { status }]) => status?.state === RUNNING.state);
+    for (const [name] of running) this.tasks.set(name, aSignedTask(name, COMPLETED));
+    return running.length > 0;
+  }
+
+  /** As in `Threads`, the first call only learns that the statement is slow. */
+  #compute(name: string, stage: 'planning' | 'printing'): void {
+    if (this.endless.get(name) !== stage) return;
+    if (this.#computed.has(name)) throw new ScsError('ComputeLimitExceeded', 'The statement does not end.');
+    this.#computed.add(name);
+    throw new Delay('Computing', 'The statement takes long.');
+  }
+
   override budget(): Budget {
     const epochMs = this.#clock.now() - RENEWAL_LAG_MS;
     const isByQuarters = this.#policy.privacy.yearlyLimit!.schedule === 'carryOver';
@@ -64,6 +82,7 @@ export class CalendarMasters extends FakeMasters {
   }
 
   override async quote(task: AppliedTask, record: Partial<QuestionRecord>): Promise<RunQuote> {
+    this.#compute(task.metadata.name, 'planning');
     const quote = await super.quote(task, record);
     const nowMs = this.#clock.now();
     const epochStartMs = nowMs - ((nowMs - RENEWAL_LAG_MS) % DAY_MS);
@@ -86,6 +105,7 @@ export class CalendarMasters extends FakeMasters {
 
   override async answer(step: Step): Promise<VerifiedAnswer> {
     if (this.#spoilt.has(step.name)) throw new ScsError('AnswerUnprintable', 'Only this run.');
+    this.#compute(this.admitted.findLast((one) => one.step.name === step.name)!.task.metadata.name, 'printing');
     return super.answer(step);
   }
 }

@@ -1,11 +1,12 @@
 /**
- * A seeded year of schedules, other questions, edits, outages and restarts, hour by hour. A model of the promise judges
- * it by what the masters were paid and what the Tasks show. It has its own calendar, and reads no record.
+ * A seeded year of schedules and batches of them, other questions, edits, outages and restarts, hour by hour. A model of
+ * the promise judges it by what the masters were paid and what the Tasks show. It has its own calendar, and reads no record.
  */
 import { DAY_MS } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { seeded } from '@scs/runtime/testing/random.ts';
 import { CalendarMasters } from './calendar-masters.ts';
+import { RUNNING } from './fake-masters.ts';
 import { SHORT, TestSigner } from './test-signer.ts';
 
 const HOUR_MS = 3_600_000;
@@ -18,6 +19,8 @@ const OFFSET_HOURS: Readonly<Record<string, (timeMs: number) => number>> = {
   'Europe/Berlin': (timeMs) => (timeMs >= SUMMER[0] && timeMs < SUMMER[1] ? 2 : 1),
 };
 const MOST_REPORTS = 3;
+const BATCH = { sizes: [3, 5], days: [9, 20] };
+const OWN_LIMITS = /ScheduleLimitReached|BudgetHeldBack|DailyLimitReached|SignerLimitExceeded/;
 const BUDGET_ADVICE = /unless you set spec.privacy.budget to (\S+%)|lower spec.privacy.budget/i;
 
 interface Report {
@@ -25,6 +28,8 @@ interface Report {
   readonly weekdays: readonly number[];
   readonly timeZone: string;
   hour: number;
+  /** It came with others of the same spec, and all go at this time. */
+  readonly batchEndsMs?: number | undefined;
   /** The present period: the day that began it, its paid answers, and whether the group has worked in it. */
   period: { day?: number; answers: number; hasWorked: boolean };
   shown?: { readonly percent: number; readonly budgetPeriod: number } | undefined;
@@ -53,12 +58,15 @@ export class Year {
   #judged = 0;
   #troubleEndsMs = 0;
   #isSignerDown = false;
+  /** Until then, the signer restarts after each reconcile, and so between any two steps. */
+  #restartsUntilMs = 0;
   #pluginSpentIn: number | undefined;
 
   constructor(seed: number, policy: Policy, rhythms: readonly (readonly number[])[]) {
     const limits = { SCS_MAX_EPSILON_PER_DAY: undefined, SCS_MAX_FEE_PER_DAY: '999' };
     this.#signer = new TestSigner(limits, (clock) => new CalendarMasters(clock, policy));
     this.#masters = this.#signer.masters as CalendarMasters;
+    this.#masters.firstStatus = RUNNING;
     this.#random = seeded(seed);
     this.#rhythms = rhythms;
     this.#signer.clock.advance(START_MS - this.#nowMs);
@@ -77,6 +85,8 @@ export class Year {
         this.#masters.endOutage();
         this.#isSignerDown = false;
       }
+      for (const { name, batchEndsMs = Infinity } of this.#reports.values())
+        if (this.#nowMs >= batchEndsMs) this.#delete(name);
       const struck = [...this.#reports.values()].filter((report) => this.#strikes(report));
       for (const report of struck) this.#beginPeriod(report, this.#localDay(report));
       const hasHappened = this.#happen();
@@ -132,28 +142,44 @@ export class Year {
     for (const { changed } of this.#reports.values()) changed.add(name);
   }
 
-  #addReport(): void {
-    if (this.#reports.size === MOST_REPORTS) return;
-    const report: Report = {
-      name: `report-${++this.#names}`,
-      weekdays: this.#pick(this.#rhythms),
-      timeZone: this.#pick(Object.keys(OFFSET_HOURS)),
-      hour: this.#pick([5, 6, 7]),
-      period: { answers: 0, hasWorked: false },
-      // An earlier schedule that still waits for its first run is new to this one too.
-      changed: new Set([...this.#reports.keys()].filter((name) => !this.#signer.task(name)!.status?.share)),
-    };
-    const privacy =
-      this.#reports.size > 0 ? this.#pick([undefined, undefined, { budget: '0.5%' }, { budget: '5%' }]) : undefined;
-    const timing = { schedule: scheduleOf(report), timeZone: report.timeZone };
-    this.#signer.apply({ ...SHORT, sql: this.#pick(['count(x)', 'sum(x)']), privacy, ...timing }, report.name);
-    // A report that is applied after its hour waits for its next day.
-    if (this.#strikes(report)) report.period.day = this.#localDay(report);
-    this.#reports.set(report.name, report);
-    this.#changed(report);
+  /** The reports that came alone. Only these are edited, so that those of a batch stay equal. */
+  get #loneReports(): Report[] {
+    return [...this.#reports.values()].filter(({ batchEndsMs }) => batchEndsMs === undefined);
   }
 
-  #ask(): void {
+  #addReport(): void {
+    if (this.#loneReports.length === MOST_REPORTS) return;
+    const privacy =
+      this.#reports.size > 0 ? this.#pick([undefined, undefined, { budget: '0.5%' }, { budget: '5%' }]) : undefined;
+    this.#applyReports(1, { sql: this.#pick(['count(x)', 'sum(x)']), privacy });
+  }
+
+  /** As one sync from Git would. */
+  #addBatch(): void {
+    if (this.#reports.size > this.#loneReports.length) return;
+    this.#note('batch');
+    this.#applyReports(this.#pick(BATCH.sizes), { sql: 'sum(x)' }, this.#nowMs + this.#pick(BATCH.days) * DAY_MS);
+  }
+
+  #applyReports(count: number, spec: object, batchEndsMs?: number): void {
+    const weekdays = this.#pick(this.#rhythms);
+    const timeZone = this.#pick(Object.keys(OFFSET_HOURS));
+    const hour = this.#pick([5, 6, 7]);
+    for (let index = 0; index < count; index++) {
+      const name = `report-${++this.#names}`;
+      // An earlier schedule that still waits for its first run is new to this one too.
+      const changed = new Set([...this.#reports.keys()].filter((other) => !this.#signer.task(other)!.status?.share));
+      const period = { answers: 0, hasWorked: false };
+      const report: Report = { name, weekdays, timeZone, hour, batchEndsMs, period, changed };
+      this.#signer.apply({ ...SHORT, ...spec, schedule: scheduleOf(report), timeZone }, name);
+      // A report that is applied after its hour waits for its next day.
+      if (this.#strikes(report)) report.period.day = this.#localDay(report);
+      this.#reports.set(name, report);
+      this.#changed(report);
+    }
+  }
+
+  #ask(endlessIn?: 'planning' | 'printing'): void {
     // Users give up on questions that wait for months.
     const [oldest] = this.#open;
     if (this.#open.size === MOST_REPORTS) this.#delete(oldest!);
@@ -161,6 +187,7 @@ export class Year {
     const privacy = this.#pick([undefined, undefined, { budget: '2%' }]);
     this.#signer.apply({ ...SHORT, sql: this.#pick(['count(y)', 'sum(y)']), privacy }, name);
     this.#open.add(name);
+    if (endlessIn) this.#masters.endless.set(name, endlessIn);
   }
 
   #delete(name: string): void {
@@ -208,31 +235,50 @@ export class Year {
   /** Each event has its number in a year. */
   readonly #events: [number, (report: Report) => unknown][] = [
     [60, () => this.#ask()],
+    [6, () => this.#ask(this.#pick(['planning', 'printing'] as const))],
     [5, () => this.#addReport()],
-    [2, ({ name }) => this.#reports.size > 1 && this.#delete(name)],
+    [6, () => this.#addBatch()],
+    [2, ({ name }) => this.#loneReports.length > 1 && this.#delete(name)],
     [8, ({ name }) => this.#respell(this.#pick([name, [...this.#answered].at(-1) ?? name]))],
     [8, (report) => this.#move(report)],
     [2, (report) => this.#rewrite(report, { sql: `count(x) -- ${++this.#names}` })],
     [3, ({ name }) => this.#masters.unprintable.add(name)],
     [14, () => this.#trouble(this.#pick(['vault', 'escrow', 'signer'] as const))],
     [12, () => this.#signer.restart()],
+    [4, () => (this.#restartsUntilMs = this.#nowMs + 7 * DAY_MS)],
     [0.5, () => this.#spendByPlugin()],
   ];
 
   #happen(): boolean {
     const drawn = this.#events.find(([inAYear]) => this.#random() * 365 * 24 < inAYear);
-    drawn?.[1](this.#pick([...this.#reports.values()]));
+    drawn?.[1](this.#pick(this.#loneReports));
     return drawn !== undefined;
+  }
+
+  /** Each Task signs its first step before any signs its second. */
+  async #reconcileInRounds(names: readonly string[]): Promise<void> {
+    let unsettled = names;
+    while (unsettled.length > 0) {
+      for (const name of unsettled) {
+        await this.#signer.reconcile(name);
+        if (this.#nowMs >= this.#restartsUntilMs) continue;
+        if (this.#signer.writes.includes('send step')) this.#note('restart after a step');
+        this.#signer.restart();
+      }
+      const isComputing = (name: string): boolean => this.#signer.shown(name) === 'Reconciling Computing';
+      const isOpen = (name: string): boolean => this.#signer.task(name) !== undefined;
+      unsettled = names.filter(this.#masters.completeRunning() ? isOpen : isComputing);
+    }
   }
 
   async #look(): Promise<void> {
     const names = [...this.#deleted.splice(0), ...this.#open, ...this.#reports.keys()];
     const wasAway = this.#masters.obstacle !== undefined;
     const retrying = names.filter((name) => this.#signer.shown(name) === 'Reconciling Retrying');
-    for (const name of names) await this.#signer.reconcile(name);
+    await this.#reconcileInRounds(names);
     // A later Task of this hour may have lowered an earlier one's share.
     if ([...this.#reports.values()].some(({ changed }) => changed.size > 0))
-      for (const name of this.#reports.keys()) await this.#signer.reconcile(name);
+      await this.#reconcileInRounds([...this.#reports.keys()]);
     for (const { task } of this.#masters.admitted.slice(this.#judged)) {
       const { name, generation } = task.metadata;
       const isRetry = retrying.includes(name) && generation === 1;
@@ -240,6 +286,8 @@ export class Year {
     }
     this.#judgePayments();
     for (const report of this.#reports.values()) this.#judgeShare(report);
+    this.#judgeBatch();
+    for (const name of [...this.#open, ...this.#reports.keys()]) this.#judgeBegunRun(name);
     for (const name of [...this.#open, ...this.#reports.keys()]) await this.#judgeMessage(name);
   }
 
@@ -249,6 +297,7 @@ export class Year {
       const { name } = task.metadata;
       const report = this.#reports.get(name);
       if (!report) {
+        this.#promise('an endless plan is never paid for', this.#masters.endless.get(name) !== 'planning', name);
         this.#promise('a question is paid for once', !this.#answered.has(name), name);
         if (step.answers) this.#answered.add(name);
         continue;
@@ -266,6 +315,23 @@ export class Year {
       this.#promise('a run gets 0.9 of the shown share', isNearShare, name);
     }
     this.#judged = admitted.length;
+  }
+
+  #judgeBatch(): void {
+    const batch = [...this.#reports.values()].filter(({ batchEndsMs }) => batchEndsMs !== undefined);
+    const percents = batch.map(({ name }) => this.#shownPercent(name)).filter((percent) => percent > 0);
+    if (percents.length < 2) return;
+    const areEqual = Math.min(...percents) >= 0.98 * Math.max(...percents);
+    this.#promise('equal schedules get equal shares', areEqual, batch.at(-1)!.name);
+  }
+
+  /** A run that an outage has carried into the next period, or whose budget the plugin has taken, may wait. */
+  #judgeBegunRun(name: string): void {
+    const { admitted, certified } = this.#masters;
+    const { step } = admitted.findLast((one) => one.task.metadata.name === name && !certified.has(one.step.name)) ?? {};
+    if (step?.signedAtMs !== this.#nowMs) return;
+    const isStopped = !step.answers && OWN_LIMITS.test(this.#signer.shown(name));
+    this.#promise("nothing is paid for a run that the signer's limits then stop", !isStopped, name);
   }
 
   #shownPercent(name: string): number {
@@ -310,6 +376,10 @@ export class Year {
     this.#promise('no advice deletes an answer', !/delet/i.test(message), name);
     if (this.#answered.has(name)) this.#open.delete(name);
 
+    const isEndless = reason === 'ComputeLimitExceeded';
+    if (isEndless) this.#note('endless');
+    this.#promise('only an endless statement is called so', !isEndless || this.#masters.endless.has(name), name);
+    this.#promise('an endless statement has no answer', reason !== 'Answered' || !this.#masters.endless.has(name), name);
     if (reason === 'AnswerUnprintable') this.#note('unprintable');
     if (isOver && BUDGET_ADVICE.test(message) && this.#random() < 0.3) await this.#followAdvice(name);
   }
@@ -317,15 +387,15 @@ export class Year {
   /** A report lowers its budget by leaving it to the signer. */
   async #followAdvice(name: string): Promise<void> {
     // Later Tasks of this hour may have spent what the advice counted on.
-    await this.#signer.reconcile(name);
+    await this.#reconcileInRounds([name]);
     const [advice, budget] = BUDGET_ADVICE.exec(this.#signer.task(name)!.status!.message!) ?? [];
     if (advice === undefined) return;
     const report = this.#reports.get(name);
     this.#note(report ? 'advice to a report' : 'advice');
     if (report) this.#rewrite(report, { sql: `count(x) -- ${++this.#names}`, privacy: undefined });
     else this.#signer.edit({ privacy: { budget } }, name);
-    const shown = await this.#signer.after(0, name);
-    this.#promise('advice works', /Answer|DailyLimitReached/.test(shown), name);
+    await this.#reconcileInRounds([name]);
+    this.#promise('advice works', /Answer|DailyLimitReached|ComputeLimit/.test(this.#signer.shown(name)), name);
     this.#judgePayments();
     if (report) await this.#look();
   }
