@@ -289,7 +289,7 @@ describe('output', () => {
     );
     expect(text).toContain('0 │█████ █████       █████ █████ █████\n');
     expect(text).toContain('1 of 6 cells is suppressed (2017-03-01)');
-    const [{ rows, suppressed, scaledDown, columns }] = JSON.parse(answerJson(answer, NOW)).statements;
+    const [{ rows, suppressed, scaledDown, columns }] = Object(answerJson(answer, NOW)).statements;
     expect(text).toContain(`- May be biased: about ${scaledDown.value} people`);
     expect([rows.length, suppressed, columns[1].unit]).toEqual([5, [['2017-03-01']], 'cents']);
     const { value, low, high, unbiased } = rows[0].sum;

@@ -57,7 +57,7 @@ const inputsOf = ({ params: [frames, ...flags], open, onNotes }: TrialCall) => {
 const replyWith = (given: PrintableAnswer, { io, onNotes }: TrialCall): unknown => {
   const answer = answerIn('python', given);
   onNotes([...answer.warnings, ...answer.tables.flatMap(({ notes }) => notes)]);
-  return JSON.parse(answerJson(answer, io.now()));
+  return answerJson(answer, io.now());
 };
 
 export const report = async (call: TrialCall): Promise<unknown> => {
@@ -88,7 +88,7 @@ export const fit = async (call: TrialCall): Promise<unknown> => {
   if ('quote' in outcome) return fitExplanationOf(outcome.quote, 'python');
   const answer = fitIn('python', outcome.answer);
   call.onNotes(fitWarnings(answer));
-  return JSON.parse(fitJson(answer, invocation.now()));
+  return fitJson(answer, invocation.now());
 };
 
 export const study = async (call: TrialCall): Promise<unknown> => {

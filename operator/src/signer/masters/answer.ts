@@ -78,12 +78,11 @@ const printAnswer = async (
   const planWarnings = step.warnings.filter(
     ({ code, text }) => !SETTLED_BY_RESULT.has(code) && !resultWarnings.some((one) => one.text.includes(text)),
   );
-  const printed = JSON.parse(json) as object;
   const withTables = (tables: readonly string[], notes: readonly Note[]): Answer => {
     const warnings = [...planWarnings, ...resultWarnings, ...warningsAmong(notes)];
     const signer = { task: step.name, askedAt: rfc3339(step.signedAtMs), warnings };
     const files = {
-      'result.json': `${JSON.stringify({ ...printed, signer }, null, 2)}\n`,
+      'result.json': `${JSON.stringify({ ...json, signer }, null, 2)}\n`,
       ...(csv !== undefined && { 'result.csv': `${csv}\n` }),
       ...Object.fromEntries(tables.map((table, index) => [`result-${index + 1}.csv`, `${table}\n`])),
     };

@@ -16,10 +16,10 @@ interface Printing extends Pick<ReadingOptions, 'parts' | 'keys'> {
 const print = async ({ proof, parts, keys, genesis, askedAt }: Printing) => {
   const answer = await readResult(proof, { parts, keys, findGenesis: () => Promise.resolve(genesis) });
   const fileIn = async (format: 'json' | 'csv') => resultFileOf(answer, { format, notesFor: 'signer' }, askedAt);
-  const json = await fileIn('json');
+  const { json, notes } = await fileIn('json');
   // Some models cannot be printed as a table. They throw a `Usage` error, and get no CSV file.
   const csv = await fileIn('csv').catch(ignoring('Usage'));
-  return { json: json.content.toString(), notes: json.notes, csv: csv?.content.toString(), tables: csv?.tables };
+  return { json, notes, csv: csv?.content.toString(), tables: csv?.tables };
 };
 
 const postProcess = async (input: { statement: PrintableStatement; answers: readonly DerivableAnswer[] }) =>

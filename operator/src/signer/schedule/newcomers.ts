@@ -50,8 +50,7 @@ export const quoteNewcomers = async (context: SignerContext, beside: AppliedTask
   const { tasks, records, newcomers } = context;
   const begun = (await records.all()).filter(({ steps }) => steps.length > 0);
   const counted = new Set([beside.metadata.uid, ...begun.map(({ taskUid }) => taskUid)]);
-  const waiting = (): AppliedTask[] =>
-    tasks().filter((task) => !counted.has(task.metadata.uid) && mayRun(task));
+  const waiting = (): AppliedTask[] => tasks().filter((task) => !counted.has(task.metadata.uid) && mayRun(task));
   const nextUnquoted = (): AppliedTask | undefined => waiting().find((task) => !newcomers.has(versionOf(task)));
   for (let task = nextUnquoted(); task; task = nextUnquoted())
     newcomers.set(versionOf(task), await tryQuote(context, task));

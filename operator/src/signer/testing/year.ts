@@ -379,7 +379,11 @@ export class Year {
     const isEndless = reason === 'ComputeLimitExceeded';
     if (isEndless) this.#note('endless');
     this.#promise('only an endless statement is called so', !isEndless || this.#masters.endless.has(name), name);
-    this.#promise('an endless statement has no answer', reason !== 'Answered' || !this.#masters.endless.has(name), name);
+    this.#promise(
+      'an endless statement has no answer',
+      reason !== 'Answered' || !this.#masters.endless.has(name),
+      name,
+    );
     if (reason === 'AnswerUnprintable') this.#note('unprintable');
     if (isOver && BUDGET_ADVICE.test(message) && this.#random() < 0.3) await this.#followAdvice(name);
   }

@@ -6,13 +6,14 @@ import { findingsIn } from '../sql/asking/keys/search.ts';
 import type { ReleasedTask } from '../sql/asking/runner.ts';
 import { histogramsByIndex } from '../sql/asking/stored/reuse.ts';
 import { tableLines } from '../sql/output/text.ts';
-import type { Printer } from './printer.ts';
+import { printJson, type Printer } from './printer.ts';
 import type { Findings } from './read-result.ts';
 
 /** Prints the histograms of a Task that only found contribution bounds. */
-const printNorms = ({ out }: Printer, format: string, release: ReleasedTask, labels: readonly string[]): void => {
+const printNorms = (printer: Printer, format: string, release: ReleasedTask, labels: readonly string[]): void => {
+  const { out } = printer;
   const histograms = histogramsByIndex(release).map((histogram, i) => ({ sum: labels[i], ...histogram }));
-  if (format === 'json') return out(JSON.stringify({ histograms }, null, 2));
+  if (format === 'json') return printJson(printer, { histograms });
   if (format === 'csv') throw new UsageError('This Task found bounds for another. Use -o text or json.');
   out(
     'This Task found bounds for another: it counted people by how much they add to each sum. Bins of mere noise are left out.',
@@ -30,9 +31,10 @@ const printNorms = ({ out }: Printer, format: string, release: ReleasedTask, lab
 };
 
 /** Prints the findings of a Task that only searched for the common values of free text. */
-const printKeys = ({ out }: Printer, format: string, release: ReleasedTask): void => {
+const printKeys = (printer: Printer, format: string, release: ReleasedTask): void => {
+  const { out } = printer;
   const searches = findingsIn(release).map(({ fingerprints, keys }) => (keys ? { keys } : { fingerprints }));
-  if (format === 'json') return out(JSON.stringify({ searches }, null, 2));
+  if (format === 'json') return printJson(printer, { searches });
   if (format === 'csv') throw new UsageError('This Task searched for the keys of another. Use -o text or json.');
   out('This Task searched for the common values of free text. Another Task has the answer.');
   for (const { fingerprints, keys } of searches)

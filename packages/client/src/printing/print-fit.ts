@@ -8,7 +8,7 @@ import { ScsError, UsageError } from '../errors.ts';
 import { fitCsv } from '../fit/output/csv.ts';
 import { fitLines } from '../fit/output/text.ts';
 import { allNotesOfFit, fitIn, fitWarnings, plainFit, type FitAnswer } from '../fit/answer.ts';
-import type { Printer } from './printer.ts';
+import { printJson, type Printer } from './printer.ts';
 import { fittedOnnx } from '../model/onnx.ts';
 
 export const FIT_FORMATS = ['text', 'json', 'csv', 'model', 'onnx'] as const;
@@ -28,8 +28,11 @@ export const checkFitFormat = ({ kind, formula }: FitSpec, format: FitFormat): v
     throw new UsageError('Trees are no table. Use -o text, json, model or onnx.');
 };
 
-export const fitJson = (answer: FitAnswer, now: Date): string =>
-  JSON.stringify({ trial: answer.trial, ...plainFit(answer, now), allNotes: allNotesOfFit(answer, now) }, null, 2);
+export const fitJson = (answer: FitAnswer, now: Date): object => ({
+  trial: answer.trial,
+  ...plainFit(answer, now),
+  allNotes: allNotesOfFit(answer, now),
+});
 
 /** A file may be passed on, so it gets none of a trial's exact numbers. */
 const TRIAL_FIELDS = new Set(['withoutNoise', 'heldOut', 'runs', 'allNotes']);
@@ -41,16 +44,13 @@ export const onnxOfFit = (fit: Pick<PlainFit, 'model'>): Uint8Array => {
 };
 
 /** Throws ScsError. */
-export const printFit = (
-  { out, outBytes, err, now, onNotes, isBrief, tool, notesFor }: Printer,
-  format: FitFormat,
-  given: FitAnswer,
-): void => {
+export const printFit = (printer: Printer, format: FitFormat, given: FitAnswer): void => {
+  const { out, outBytes, err, now, onNotes, isBrief, tool, notesFor } = printer;
   const answer = notesFor ? fitIn(notesFor, given) : given;
   checkFitFormat(answer.fit, format);
   onNotes?.(allNotesOfFit(answer, now()));
   if (format === 'text') return out(fitLines(answer, now(), { isBrief, tool }).join('\n'));
-  if (format === 'json') return out(fitJson(answer, now()));
+  if (format === 'json') return printJson(printer, fitJson(answer, now()));
   for (const warning of textsOf(fitWarnings(answer))) err(warning);
   if (format === 'csv') return out(fitCsv(answer));
   const { model } = answer.statistics;

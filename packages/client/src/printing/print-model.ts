@@ -6,7 +6,7 @@ import { ScsError } from '../errors.ts';
 import { coverageOfRounds, recordsOfRounds, roundsSpentInVain } from '../result/rounds.ts';
 import { tryDecodeTaskRecord } from '../verify/task-record.ts';
 import type { TaskProof } from '../result/proof.ts';
-import type { Printer } from './printer.ts';
+import { printJson, type Printer } from './printer.ts';
 import { cardLines } from '../spec-train/card-lines.ts';
 import { modelCardOf, type ModelCard, type TrainingOutcome } from '../spec-train/card.ts';
 import { toScoringModel } from '../spec-train/for-scoring.ts';
@@ -80,7 +80,7 @@ export const showModel = (
   ];
   printer.onNotes?.(allNotes);
   if (format === 'text') return printer.out(cardLines(card).join('\n'));
-  if (format === 'json') return printer.out(JSON.stringify({ ...card, allNotes }, null, 2));
+  if (format === 'json') return printJson(printer, { ...card, allNotes });
   const incomplete = coverageWarning(card.coverage);
   if (incomplete) printer.err(incomplete);
   if (format === 'onnx') printer.outBytes(onnxOf({ ...trained.training, parameters: trained.state.parameters }, card));

@@ -24,6 +24,8 @@ export interface ResultFile {
   readonly notes: readonly Note[];
   /** The CSV of each statement. Models and other formats have none. */
   readonly tables?: readonly string[] | undefined;
+  /** The value whose text `content` is, in the format JSON. */
+  readonly json?: object | undefined;
 }
 
 const tableFormat = (given: FitFormat, task?: TaskProof['task']): (typeof FORMATS)[number] => {
@@ -77,15 +79,17 @@ export const resultFileOf = (
   const parts: Uint8Array[] = [];
   const notes: Note[] = [];
   let tables: ResultFile['tables'];
+  let json: ResultFile['json'];
   const printer: Printer = {
     out: (line) => parts.push(Buffer.from(parts.length > 0 ? `\n${line}` : line)),
     outBytes: (bytes) => parts.push(bytes),
     err: () => undefined,
     onNotes: (some) => notes.push(...some),
     onTables: (all) => (tables = all),
+    onJson: (value) => (json = value),
     notesFor: options.notesFor,
     now: () => now,
   };
   printTaskAnswer(printer, answer, options);
-  return { content: Buffer.concat(parts), notes, tables };
+  return { content: Buffer.concat(parts), notes, tables, json };
 };

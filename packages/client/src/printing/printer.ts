@@ -11,7 +11,14 @@ export interface Printer extends TextStyle {
   readonly onNotes?: ((notes: readonly Note[]) => void) | undefined;
   /** Gets the CSV of each statement, if an answer is printed as CSV. */
   readonly onTables?: ((tables: readonly string[]) => void) | undefined;
+  /** Gets the value of a result that is printed as JSON. */
+  readonly onJson?: ((value: object) => void) | undefined;
   /** The front end in whose words the full notes are. `tool` words only the brief ones. */
   readonly notesFor?: Tool | undefined;
   readonly now: () => Date;
 }
+
+export const printJson = ({ out, onJson }: Printer, value: object): void => {
+  onJson?.(value);
+  out(JSON.stringify(value, null, 2));
+};

@@ -259,7 +259,7 @@ describe('a brief answer', () => {
   ])('of %j shows %j, and JSON has all', (codes, shown) => {
     const given = withNotes(codes.map((code) => noteOf(code, code)));
     expect(briefLines(given).filter((line) => line.startsWith('- '))).toEqual(shown.map((text) => `- ${text}`));
-    expect(JSON.parse(answerJson(given, NOW))).toMatchObject({
+    expect(answerJson(given, NOW)).toMatchObject({
       statements: [{ notes: codes }],
       allNotes: [...codes.map((code) => ({ code, statement: 0 })), { code: 'interval-meaning' }, { code: 'task-cost' }],
     });

@@ -97,8 +97,8 @@ export const allNotesOf = (answer: PrintableAnswer, now: Date): CodedNote[] => [
   ...taskNotes(answer, now),
 ];
 
-export const answerJson = (answer: PrintableAnswer, now: Date): string => {
+export const answerJson = (answer: PrintableAnswer, now: Date): object => {
   const { files, trial } = answer;
   const fields = files ? (JSON.parse(files.json()) as object) : { trial, ...answerOf(answer, now) };
-  return JSON.stringify({ ...fields, allNotes: allNotesOf(answer, now) }, null, 2);
+  return { ...fields, allNotes: allNotesOf(answer, now) };
 };
