@@ -277,7 +277,8 @@ describe('the check', () => {
     const site = await Site.start();
     const warning = /ReadStreamRequest, which shows the host the enclaves' logs.*Set it to false/;
     const policy = (isOpen: boolean): string => `package agent_policy\ndefault ReadStreamRequest := ${isOpen}\n`;
-    expect((await site.makeInitdata(policy(true))).err).toMatch(warning);
+    expect(await site.makeInitdata(policy(true))).toMatchObject({ code: 1, err: expect.stringMatching(warning) });
+    await site.makeInitdata(policy(true), '--open-request', 'ReadStreamRequest');
     expect((await site.check()).err).toMatch(warning);
     await site.makeInitdata(policy(false));
     expect((await site.check()).err).not.toContain('Warning');

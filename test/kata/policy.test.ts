@@ -204,9 +204,17 @@ test.each([
   ['"GetDiag', '"ReadStreamRequest":true,"GetDiag', "ReadStreamRequest, which shows the host the enclaves' logs"],
   ['"GetDiag', '"LaterRequest":true,"GetDiag', 'LaterRequest, which no enclave needs'],
   ['allow if', 'ReadStreamRequest if {\n  true\n}\nallow if', 'ReadStreamRequest, which'],
-  ['allow if', 'default WaitProcessRequest := true\nallow if', /^$/],
-])('A2: a policy with %s changed to %j warns of %s', async (from, to, words) => {
-  expect(await initdata(generated().replace(from, to))).toMatchObject({ code: 0, err: expect.stringMatching(words) });
+])('A2: a policy with %s changed to %j is refused for %s, unless that is meant', async (from, to, words) => {
+  const policy = generated().replace(from, to);
+  const { code, err } = await initdata(policy);
+  expect([code, err]).toEqual([1, expect.stringContaining(words)]);
+  const advice = /--open-request \w+/.exec(err)![0].split(' ');
+  expect(await initdata(policy, ...advice)).toMatchObject({ code: 0, err: '' });
+});
+
+test("A2: a policy may allow a request that Kata's own rules allow", async () => {
+  const policy = generated().replace('allow if', 'default WaitProcessRequest := true\nallow if');
+  expect(await initdata(policy)).toMatchObject({ code: 0, err: '' });
 });
 
 test('the rules of an earlier Kata are refused before genpolicy runs', async () => {

@@ -160,7 +160,7 @@ export class Site {
   }
 
   /** Makes and installs initdata, which the policy in force allows. */
-  makeInitdata(rules: string): Promise<CliRun> {
+  makeInitdata(rules: string, ...options: string[]): Promise<CliRun> {
     writeFileSync(this.at('policy.rego'), rules);
     const images = IMAGES.flatMap((image) => ['--image', image]);
     return symphony([
@@ -172,6 +172,7 @@ export class Site {
       ...images,
       '--out',
       this.at('initdata'),
+      ...options,
     ]);
   }
 

@@ -6,6 +6,7 @@ import { dirname, resolve } from 'node:path';
 import {
   BESIDE_YEARLY_LIMIT_PROBLEM,
   ceilingProblem,
+  noYearlyLimitWarning,
   periodLimits,
   Genesis,
   withSources,
@@ -90,6 +91,12 @@ const chainTermsOf = (chain: NonNullable<GenesisConfig['chain']>, publisher: Pub
   escrowDelaySeconds: wholeSeconds(chain.escrowDelay),
   escrowWindowSeconds: wholeSeconds(chain.escrowWindow),
 });
+
+/** Refuses to found a group whose people's loss has no yearly limit. An existing group keeps its genesis. */
+export const requireYearlyLimit = ({ policy }: Genesis): void => {
+  const problem = noYearlyLimitWarning(policy);
+  if (problem) throw invalidGenesis(problem);
+};
 
 export const readGenesisConfig = async (file: string): Promise<GenesisConfig> =>
   parseYamlWithSchema(GenesisConfig, await readText(file, 'YAML'), file, CODE);

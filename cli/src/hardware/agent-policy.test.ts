@@ -28,11 +28,10 @@ test.each([
   'default DestroySandboxRequest := true\ndefault GetDiagnosticDataRequest := true',
 ])('%j gets no warning', (text) => expect(opened(text)).toEqual([]));
 
-test('each open request is named with its effect, also in a policy that is not from genpolicy', () => {
+test('each open request is refused until it is named, also in a policy that is not from genpolicy', () => {
   const policy = 'package agent_policy\ndefault ReadStreamRequest := true\ndefault CopyRequest := true\n';
-  expect(judgePolicy(policy, 'file', [])).toEqual([
-    expect.stringContaining("file allows ReadStreamRequest, which shows the host the enclaves' logs."),
-    expect.stringContaining('file allows CopyRequest, which no enclave needs.'),
-    expect.stringContaining('file is not from genpolicy'),
-  ]);
+  const judged = (...meant: string[]) => judgePolicy(policy, 'file', [], meant);
+  expect(() => judged()).toThrow("file allows ReadStreamRequest, which shows the host the enclaves' logs.");
+  expect(() => judged('ReadStreamRequest')).toThrow(/CopyRequest, which no enclave needs.*--open-request CopyRequest/);
+  expect(judged('ReadStreamRequest', 'CopyRequest')).toEqual([expect.stringContaining('file is not from genpolicy')]);
 });

@@ -174,29 +174,39 @@ const OPEN_RULE = /^\s*(?:default\s+)?([A-Z]\w+)\s*(?::?=\s*true|(?:if\s*)?\{\s*
 const OPEN_SWITCH = /"(\w+Request)"\s*:\s*true/g;
 
 /**
- * Warns of each request that the policy allows beyond the expected ones. A list of forbidden
- * requests would miss those that Kata adds later. `text` is a policy, or initdata that has one.
+ * Lists the requests that the policy allows beyond the expected ones. A list of forbidden requests
+ * would miss those that Kata adds later. `text` is a policy, or initdata that has one.
  */
-export const openRequestWarnings = (text: string, path: string): readonly string[] => {
+const openRequests = (text: string): readonly string[] => {
   const allowed = [...text.matchAll(OPEN_RULE), ...text.matchAll(OPEN_SWITCH)].map((match) => match[1]!);
-  return [...new Set(allowed)]
-    .filter((request) => !EXPECTED_REQUESTS.has(request))
-    .map((request) => {
-      const effect = request === 'ReadStreamRequest' ? "shows the host the enclaves' logs" : 'no enclave needs';
-      return `${path} allows ${request}, which ${effect}. The masters can't see that. Set it to false, and make the initdata again.`;
-    });
+  return [...new Set(allowed)].filter((request) => !EXPECTED_REQUESTS.has(request));
 };
 
-/** Judges a policy for new initdata, and returns warnings. Throws ScsError. */
-export const judgePolicy = (text: string, path: string, images: readonly string[]): readonly string[] => {
+const openRequestText = (request: string, path: string): string => {
+  const effect = request === 'ReadStreamRequest' ? "shows the host the enclaves' logs" : 'no enclave needs';
+  return `${path} allows ${request}, which ${effect}. The masters can't see that. Set it to false, and make the initdata again.`;
+};
+
+/** Tells whoever checks existing initdata what its author has opened. */
+export const openRequestWarnings = (text: string, path: string): readonly string[] =>
+  openRequests(text).map((request) => openRequestText(request, path));
+
+/** Judges a policy for new initdata, and returns warnings. It may open the `meant` requests. Throws ScsError. */
+export const judgePolicy = (
+  text: string,
+  path: string,
+  images: readonly string[],
+  meant: readonly string[],
+): readonly string[] => {
   checkAnyPolicy(text, path);
   const syntax = syntaxProblem(text);
   if (syntax) throw refusal(`No guest can parse ${path}: ${syntax}.`);
+  const open = openRequests(text).find((request) => !meant.includes(request));
+  if (open) throw refusal(`${openRequestText(open, path)} If you mean it, give --open-request ${open}.`);
 
-  const open = openRequestWarnings(text, path);
   const [rules = '', json] = text.split(/^policy_data := /m);
   if (json === undefined && !rules.includes('policy_data.'))
-    return [...open, `${path} is not from genpolicy, so the plugin can't tell whether it admits the enclaves' pods.`];
+    return [`${path} is not from genpolicy, so the plugin can't tell whether it admits the enclaves' pods.`];
   checkKataVersion(rules, path);
   const data = parseJsonAs(PolicyData, json ?? '');
   if (!data) throw refusal(`${path} does not end with the policy_data of genpolicy. ${ADVICE}`);
@@ -206,6 +216,6 @@ export const judgePolicy = (text: string, path: string, images: readonly string[
   const denied = joinProblems(denialProblems(data, images));
   if (denied) throw refusal(`${path} would deny the enclaves' pods:\n  ${denied}.\n${ADVICE}`);
   return data.request_defaults.GetDiagnosticDataRequest
-    ? open
-    : [...open, `${path} denies GetDiagnosticDataRequest, so an enclave that fails can't say why.`];
+    ? []
+    : [`${path} denies GetDiagnosticDataRequest, so an enclave that fails can't say why.`];
 };

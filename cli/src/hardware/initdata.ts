@@ -79,14 +79,14 @@ const readAuthorities = async (file: string): Promise<readonly string[]> => {
 export const writeInitdata = async (
   file: string,
   images: readonly string[],
-  { required, text, err }: Invocation<'policy' | 'registry-ca' | 'registry-proxy'>,
+  { required, text, texts, err }: Invocation<'policy' | 'open-request' | 'registry-ca' | 'registry-proxy'>,
 ): Promise<void> => {
   const path = required('policy');
   const authorityFile = text('registry-ca');
   const policy = await readText(path, 'a policy in Rego');
   const authorities = authorityFile === undefined ? [] : await readAuthorities(authorityFile);
   const initdata = initdataOf(policy, path, images, { authorities, proxy: text('registry-proxy') });
-  for (const warning of judgePolicy(policy, path, images)) err(`Warning: ${warning}`);
+  for (const warning of judgePolicy(policy, path, images, texts('open-request'))) err(`Warning: ${warning}`);
   await writeOutput(file, initdata);
 };
 

@@ -10,6 +10,8 @@ import { readInitdata, writeInitdata } from '../hardware/initdata.ts';
 import { formatOf } from '../shell/options.ts';
 import { enclaveImages, foreignImage, referencesOf, refersTo, simulatedSidecar, type EnclaveImage } from './images.ts';
 
+type MeasureOption = 'initdata' | 'out' | 'registry' | 'policy' | 'open-request' | 'registry-ca' | 'registry-proxy';
+
 interface Measured {
   readonly images: readonly EnclaveImage[];
   readonly field: keyof typeof TEXTS;
@@ -44,10 +46,7 @@ const measureInitdata = async (file: string, images: readonly EnclaveImage[], re
  * Returns the host data of the initdata that is given or written, or else the simulated
  * measurement.
  */
-const measure = async (
-  release: string,
-  invocation: Invocation<'initdata' | 'out' | 'registry' | 'policy' | 'registry-ca' | 'registry-proxy'>,
-): Promise<Measured> => {
+const measure = async (release: string, invocation: Invocation<MeasureOption>): Promise<Measured> => {
   const { text, required } = invocation;
   const givenInitdata = text('initdata');
   const writesInitdata = (['policy', 'registry', 'out'] as const).some((option) => text(option) !== undefined);
@@ -72,7 +71,7 @@ const commonCommit = (images: readonly EnclaveImage[]): string | undefined => {
 /** Throws ScsError. */
 export const measureRelease = async (
   release: string,
-  invocation: Invocation<'output' | 'initdata' | 'out' | 'registry' | 'policy' | 'registry-ca' | 'registry-proxy'>,
+  invocation: Invocation<'output' | MeasureOption>,
 ): Promise<void> => {
   const { out, err } = invocation;
   const format = formatOf(invocation, ['text', 'value', 'json']);

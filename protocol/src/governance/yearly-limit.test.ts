@@ -82,6 +82,15 @@ describe('B2: under a yearly limit', () => {
     ],
   ])('the masters refuse %j', (change, problem) => expect(() => accept(aWorld(), change)).toThrow(problem));
 
+  test('a demo ends only with a yearly limit', () => {
+    const world = aWorld();
+    const limit = ['epsilon', 'shares.analytics', 'shares.marketing'].map((name) => [`yearlyLimit.${name}`, 'none']);
+    enact(world, setting({ ...Object.fromEntries(limit), demo: 'true' }));
+    expect(() => accept(world, setting({ demo: 'none' }))).toThrow('needs privacy.yearlyLimit');
+    enact(world, setting({ demo: 'none', 'yearlyLimit.epsilon': 5, 'yearlyLimit.shares.analytics': 10_000 }));
+    expect(recordIn(world).policy.privacy.demo).toBeUndefined();
+  });
+
   test('a demo may go above the ceiling, and tells its subjects so', () => {
     const world = aWorld();
     enact(world, setting({ 'yearlyLimit.epsilon': 100, demo: 'true' }));

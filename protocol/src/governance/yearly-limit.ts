@@ -110,7 +110,7 @@ export const lossUnder = ({ privacy }: Policy, microRho: bigint): string =>
 
 /**
  * Refuses a yearly limit above the ceiling. Returns undefined for a demo, and for a policy without
- * a yearly limit, which only warns.
+ * a yearly limit.
  */
 export const ceilingProblem = (policy: Policy): string | undefined => {
   if (!policy.privacy.yearlyLimit || policy.privacy.demo) return undefined;

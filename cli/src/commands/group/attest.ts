@@ -3,9 +3,10 @@ import { UsageError } from '@scs/client/core';
 import { defineCommand, type Options } from '../../shell/command.ts';
 import { KUBE_OPTIONS } from '../../shell/options.ts';
 
-export const REGISTRY_OPTIONS = {
+export const INITDATA_OPTIONS = {
   'registry-ca': { value: 'FILE', help: 'the authorities of a private registry, in PEM' },
   'registry-proxy': { value: 'URL', help: 'a proxy through which guests pull' },
+  'open-request': { value: 'NAME', help: 'let the policy allow the host this further request; repeatable' },
 } satisfies Options;
 
 export const attestPrepare = defineCommand({
@@ -74,7 +75,7 @@ chart (hardware.initdata) take the same file.`,
   options: {
     policy: { value: 'FILE', help: "policy of Kata's agent, from genpolicy --raw-out" },
     image: { value: 'IMAGE', help: 'an image that guests may pull, by digest and as the chart names it; repeatable' },
-    ...REGISTRY_OPTIONS,
+    ...INITDATA_OPTIONS,
     out: { value: 'FILE', help: 'where to write' },
   },
   run: async (invocation) => {

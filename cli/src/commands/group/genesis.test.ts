@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseSym } from '@scs/protocol/core';
-import { chainOf, decodeGenesis, genesisDigest } from '@scs/protocol/governance';
+import { chainOf, decodeGenesis, encodeGenesis, genesisDigest } from '@scs/protocol/governance';
 import { testChip } from '@scs/protocol/testing/enclaves/snp-certificates.ts';
 import { readPublicFile } from '@scs/client/internal/keys/key-folder.ts';
 import { semanticVersion, tryChanges } from '@scs/protocol/catalogue';
@@ -56,6 +56,20 @@ test('A4: a pilot states its promise, and the policy of the demo is refused for 
     .replace('demo: true', 'yearlyLimit: { epsilon: 5, shares: { analytics: 10000 } }')
     .replaceAll(/^ *(economy|subjectLimitMicroRho|colludingEnterprises|replenishEpochs):.*$/gm, '');
   expect((await build(pilot)).out).toContain('a person in up to 3 Vaults loses at most epsilon 5 ');
+});
+
+test('B1: only a demo is built without a yearly limit, and a stored genesis without one still opens', async () => {
+  const daily = text().replace('length: 10m', 'length: 1d');
+  const loss = 'The policy states no yearly limit. A person can lose epsilon 4870 at delta 10^-6 in a year';
+  expect(await build(daily.replace('demo: true', ''))).toMatchObject({ code: 1, err: expect.stringContaining(loss) });
+  expect((await build(daily)).code).toBe(0);
+
+  const file = join(folder, 'changed.bin');
+  const genesis = decodeGenesis(readFileSync(file));
+  const { demo: _demo, ...privacy } = genesis.policy.privacy;
+  writeFileSync(file, encodeGenesis({ ...genesis, policy: { ...genesis.policy, privacy } }));
+  const shown = await symphony(['group', 'genesis', 'show', file]);
+  expect(shown).toMatchObject({ code: 0, err: expect.stringContaining(loss) });
 });
 
 test('A4: show computes the semantic version that votes on table files lead to', async () => {
@@ -339,11 +353,6 @@ describe('what nobody is likely to mean is said when the file is built, and the 
       'B4: a share pays for no task',
       (t) => t.replace('actorShareBasisPoints: 5000', 'actorShareBasisPoints: 1'),
       'is below privacy.leastMicroRhoPerTask, so nobody could ask anything.',
-    ],
-    [
-      "B1: it has the demo's budgets, daily epochs and no yearly limit",
-      (t) => t.replace('demo: true', '').replace('length: 10m', 'length: 1d'),
-      'The policy states no yearly limit. A person can lose epsilon 4870 at delta 10^-6 in a year',
     ],
     [
       'it begins later',

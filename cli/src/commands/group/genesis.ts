@@ -6,7 +6,7 @@ import { encodeGenesis } from '@scs/protocol/governance';
 import { loadGenesis } from '@scs/client/cluster';
 import { rehearsalLines, requireFitForMoney } from '../../founding/real-money.ts';
 import { defineCommand } from '../../shell/command.ts';
-import { buildGenesis, readGenesisConfig } from '../../genesis/build.ts';
+import { buildGenesis, readGenesisConfig, requireYearlyLimit } from '../../genesis/build.ts';
 import { ALLOW_OPTION, parseAllowOption } from '../../source/allowed.ts';
 import { votedCatalogue } from '../../genesis/catalogue-file.ts';
 import { printGenesis } from '../../genesis/print.ts';
@@ -34,6 +34,7 @@ bytes. Its digest is in every certificate. Both charts take the file.`,
       invocation.now(),
     );
     const keyFolders = [...config.masters, ...config.recoveryKeys].map((path) => resolve(dirname(file), path));
+    requireYearlyLimit(genesis);
     requireFitForMoney(genesis, keyFolders);
     await writeOutput(out, encodeGenesis(genesis));
     printGenesis(genesis, invocation);

@@ -259,3 +259,12 @@ test.each([
 ])('%j founds no group', async (change, problem) => {
   expect((await found(change)).err).toContain(problem);
 });
+
+test('B1: a policy of its own needs a yearly limit, unless it is a demo', async () => {
+  const demo = parse(readFileSync('examples/demo/group.yaml', 'utf8')) as { policy: { privacy: object } };
+  const under = (privacy: object) => found({ ...MEMBERS, profile: 'simulation', chain: DEVNET, policy: { privacy } });
+  const refused = await under({ ...demo.policy.privacy, demo: undefined });
+  expect(refused).toMatchObject({ code: 1, err: expect.stringContaining('The policy states no yearly limit') });
+  expect(Object.keys(written())).not.toContain('study/genesis.bin');
+  expect(await under(demo.policy.privacy)).toMatchObject({ code: 0 });
+});

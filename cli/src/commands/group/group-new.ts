@@ -24,7 +24,7 @@ import { overlapLines } from '../../founding/overlap.ts';
 import { ownHome, type OwnHome } from '../../founding/own-home.ts';
 import { payoutWarnings } from '../../founding/payouts.ts';
 import { rehearsalLines, requireFitForMoney } from '../../founding/real-money.ts';
-import { buildGenesis } from '../../genesis/build.ts';
+import { buildGenesis, requireYearlyLimit } from '../../genesis/build.ts';
 import type { GenesisConfig } from '../../genesis/config.ts';
 import { costOfLies } from '../../governance/cost-of-lies.ts';
 import { binding } from '../../joining/access.ts';
@@ -125,6 +125,7 @@ const ensureGenesis = async (
       'GroupInvalid',
       `Nobody could ever pay a fee. In ${file}, give SYM to chain.holders or a member.`,
     );
+  if (!existing) requireYearlyLimit(genesis);
   requireFitForMoney(genesis, seatKeysIn(folder));
   printForReview(invocation, folder, group, genesis);
   if (existing) return existing;

@@ -1,7 +1,7 @@
 /** `measure` derives a policy's allowed values from the images of a release (rule A2). */
 import { UsageError } from '@scs/client/core';
 import { defineCommand, outputOption } from '../../shell/command.ts';
-import { REGISTRY_OPTIONS } from './attest.ts';
+import { INITDATA_OPTIONS } from './attest.ts';
 
 export const measure = defineCommand({
   usage: `kubectl symphony group measure FOLDER
@@ -12,7 +12,7 @@ host data for SEV-SNP and TDX, whose measurement does not depend on the images. 
   options: {
     policy: { value: 'FILE', help: "policy of Kata's agent, from genpolicy --raw-out" },
     registry: { value: 'PREFIX', help: 'where guests pull the images, such as registry.example/scs' },
-    ...REGISTRY_OPTIONS,
+    ...INITDATA_OPTIONS,
     out: { value: 'FILE', help: 'where to write the initdata' },
     initdata: { value: 'FILE', help: "check that this initdata allows the release's images alone" },
     output: outputOption(

@@ -26,6 +26,8 @@ const limitProblem = (before: Policy, after: Policy): string | undefined => {
   const removesLimit = before.privacy.yearlyLimit && !after.privacy.yearlyLimit;
   if (removesLimit && !after.privacy.demo)
     return 'privacy.yearlyLimit can be changed, but only a policy with privacy.demo set to true may remove it';
+  if (before.privacy.demo && !after.privacy.demo && !after.privacy.yearlyLimit)
+    return 'a policy that is no longer a demo needs privacy.yearlyLimit, so set that in the same proposal';
   return ceilingProblem(after);
 };
 
