@@ -601,8 +601,10 @@ topics:
         cause: The [last day](guides/rules.md#set-an-end-date-for-sharing) in the Vault's `spec.limits` has passed.
         fix: Ask without this Vault, or ask its owner to extend it.
       ShareExhausted:
-        cause: The submitter has taken the share of the budget that its rule gives it.
-        fix: Ask with less budget, wait for the replenishment, or ask the owner.
+        cause: |-
+          The submitter has taken the share of the budget that its rule gives it, or
+          [its default share](guides/rules.md#how-several-submitters-share-the-budget) among several submitters.
+        fix: Ask with less budget, wait for the replenishment, or ask the owner for a higher `budgetPercent`.
       StudyExhausted:
         cause: The study's runs would exceed the total in its file, or the one that an owner approved.
         fix: Give the open steps less budget. Or [raise the total](guides/study.md#after-an-edit), and have it approved.
@@ -1486,7 +1488,8 @@ topics:
           The Vault can't enforce [the manifest that its owner has declared](operate/vault-operations.md#changing-the-manifest).
           Either Kubernetes refuses an object that its restart needs, or its agent has been silent for five minutes.
           If that could bear on who may ask what, the Vault refuses every Task with this code.
-          The status also shows it while no master says whom a new name in the manifest means.
+          The status also shows it while no master says whom a new name in the manifest means, or while the Vault
+          has too many submitters to give each a share, or too many people for a lowered `sizeBand`.
         fix: |-
           The owner fixes what `kubectl describe vault` names, or takes the change back. If nothing is refused and the
           agent runs, the owner deletes the Vault's pod. A submitter asks again once the Vault is `Ready`.

@@ -136,6 +136,7 @@ const runVault = async (namespace: string, vault: string, table: string): Promis
     genesisDigest: group.genesisDigest,
     trustDigest: group.genesisDigest,
     sizeBands: 4,
+    actorShareBasisPoints: 10_000,
     now: Date.now,
     config: aConfig({ SCS_NAMESPACE: namespace }),
     events: { record: () => undefined },

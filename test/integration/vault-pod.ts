@@ -92,6 +92,7 @@ export const agentOf = (group: InProcessGroup, listen: () => string | undefined)
     founders: genesis.actors,
     trustDigest: genesisDigest,
     sizeBands: 4,
+    actorShareBasisPoints: 10_000,
     now: Date.now,
     config: aConfig(),
     events: { record: () => undefined },

@@ -1,9 +1,17 @@
 /** Gathers what `doctor` reports of one namespace. It only reads, and never a Secret. */
 import { CoreV1Api, CustomObjectsApi } from '@kubernetes/client-node';
 import * as z from 'zod';
-import { GROUP, VERSION } from '@scs/protocol/resources';
+import { GROUP, permittedActors, VERSION } from '@scs/protocol/resources';
 import { ignoring, withTexts } from '@scs/client/core';
-import { apiCaller, connect, findGenesis, kubeConfig, type KubeAccess, type Kubeconfig } from '@scs/client/cluster';
+import {
+  apiCaller,
+  connect,
+  findGenesis,
+  kubeConfig,
+  policyInForce,
+  type KubeAccess,
+  type Kubeconfig,
+} from '@scs/client/cluster';
 import { ShownVault, type HealthStatus } from '@scs/console/api';
 import type { Genesis } from '@scs/protocol/governance';
 import { findMasters } from '../masters/find.ts';
@@ -11,6 +19,7 @@ import { groupStanding, settlementAlarms, vaultStanding } from './standing.ts';
 import type { Invocation } from '../shell/command.ts';
 import { backupStanding } from '../vault/backup-standing.ts';
 import { attempt } from './attempt.ts';
+import { shareFindings, SharingSpec } from './budget-shares.ts';
 import { contractFindings, ownContractFindings, withoutRepeats } from './contracts.ts';
 import { contractsOf } from '../masters/contracts.ts';
 import { lastComparison } from '../money/code-comparison.ts';
@@ -107,18 +116,24 @@ const taskFindings = async ({ config, callApi }: Target): Promise<readonly Healt
 const vaultFindings = async (
   { invocation, namespace, config, core, callApi }: Target,
   workloads: Workloads,
+  installed: Promise<Genesis>,
 ): Promise<readonly HealthStatus[]> => {
   const list = () =>
     config
       .makeApiClient(CustomObjectsApi)
       .listNamespacedCustomObject({ group: GROUP, version: VERSION, plural: 'vaults', namespace });
-  const vaults = z.array(ShownVault.extend({ spec: StorageSpec.optional() }));
+  const vaults = z.array(ShownVault.extend({ spec: StorageSpec.extend(SharingSpec.shape).optional() }));
   const { items } = z.object({ items: vaults }).parse(await callApi(`the Vaults of ${namespace}`, list));
   const readVolume = (name: string) => callApi(`PersistentVolume ${name}`, () => core.readPersistentVolume({ name }));
+  const isAnyShared = items.some(({ spec }) => spec && permittedActors(spec).length > 1);
+  // A genesis that can't be read has a finding of its own.
+  const genesis = isAnyShared ? await installed.catch(() => undefined) : undefined;
+  const policy = genesis && (await policyInForce(invocation, genesis));
   const findings = items.map(async (vault) => [
     vaultStanding(vault, invocation.now().getTime()),
     backupStanding(`${namespace}/${vault.metadata.name} backup`, vault.status),
     ...storageFindings(vault, workloads),
+    ...(policy ? shareFindings(vault, policy.privacy.actorShareBasisPoints) : []),
     ...(await journalDiskFindings(vault.metadata, workloads, readVolume)),
   ]);
   return (await Promise.all(findings)).flat();
@@ -144,6 +159,6 @@ export const examine = async (
     findings.push(...(await attempt('open runs', () => taskFindings(target), 'waiting')));
     findings.push(...(await attempt('namespaces', () => sharedNamespaceFindings(invocation), 'waiting')));
   }
-  if (installed.agent) findings.push(...(await attempt('Vaults', () => vaultFindings(target, workloads))));
+  if (installed.agent) findings.push(...(await attempt('Vaults', () => vaultFindings(target, workloads, genesis))));
   return withoutRepeats(findings);
 };

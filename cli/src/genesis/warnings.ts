@@ -55,14 +55,6 @@ const oldProtocol = ({ protocolVersion }: Genesis): readonly string[] => {
   ];
 };
 
-/** Warns if one submitter can spend the whole budget (B2, B4). */
-const greedySubmitter = ({ policy: { privacy }, actors }: Genesis): readonly string[] => {
-  if (actors.filter(({ role }) => role === 'submitter').length < 2 || privacy.actorShareBasisPoints < 10_000) return [];
-  return [
-    "One submitter can use up everybody's privacy budget before it comes back. Set policy.privacy.actorShareBasisPoints below 10000.",
-  ];
-};
-
 const privacyWarnings = ({ policy }: Genesis): readonly string[] => {
   const tooSmall = shareProblem(policy);
   return [noYearlyLimitWarning(policy), tooSmall && `In this policy, ${tooSmall}.`].filter(
@@ -90,7 +82,6 @@ export const genesisWarnings = (genesis: Genesis, now: Date): readonly string[] 
   ...oldProtocol(genesis),
   ...refusedEnclaves(genesis),
   ...(trustsMilan(genesis.enclave) ? [MILAN_IS_BROKEN] : []),
-  ...greedySubmitter(genesis),
   ...privacyWarnings(genesis),
   ...missingAggregator(genesis),
   ...futureStart(genesis, now),

@@ -158,6 +158,9 @@ const vaultContextOf = (agent: RunningAgent, guard: AdmissionGuard, startChecks?
     trustDigest: identity.trustDigest,
     simulated: isSimulated(identity),
     sizeBands: identity.genesis.policy.fees.query.perSizeBand.length,
+    get actorShareBasisPoints() {
+      return agent.policies.newest.policy.privacy.actorShareBasisPoints;
+    },
     now: Date.now,
     healthOf: vaultHealth(identity, log),
   };

@@ -114,6 +114,7 @@ export {
   SealedRule,
   SubmitterRule,
 } from './vault-rules.ts';
+export { defaultShares, leftOutText, type DefaultShares } from './default-shares.ts';
 export { ApprovalEntry, MAX_STUDY_LENGTH, type ApprovalStatus } from './vault-approvals.ts';
 export { currentAddress, KeyChange, withFormerAddresses } from './key-changes.ts';
 export {

@@ -46,6 +46,7 @@ const contextOf = (): VaultContext => ({
   genesisDigest: '0'.repeat(64),
   trustDigest: '1'.repeat(64),
   sizeBands: 4,
+  actorShareBasisPoints: 10_000,
   now: () => 0,
   healthOf: async () => undefined,
 });

@@ -345,11 +345,6 @@ describe('what nobody is likely to mean is said when the file is built, and the 
       'begins with version 10 of the protocol. For a new group, write protocolVersion: 11',
     ],
     [
-      'B4: a share is the whole budget',
-      (t) => t.replace('actorShareBasisPoints: 5000', 'actorShareBasisPoints: 10000'),
-      "One submitter can use up everybody's privacy budget before it comes back. Set policy.privacy.actorShareBasisPoints below 10000.",
-    ],
-    [
       'B4: a share pays for no task',
       (t) => t.replace('actorShareBasisPoints: 5000', 'actorShareBasisPoints: 1'),
       'is below privacy.leastMicroRhoPerTask, so nobody could ask anything.',

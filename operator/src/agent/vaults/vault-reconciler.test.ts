@@ -1,6 +1,14 @@
 import { expect, test } from 'vitest';
 import { encodeCanonical, hex } from '@scs/protocol/core';
-import { DATA_VOLUME, specDigest, VaultSpec, wrappingKeyIdOf, type Vault } from '@scs/protocol/resources';
+import {
+  DATA_VOLUME,
+  permittedActors,
+  ruleFor,
+  specDigest,
+  VaultSpec,
+  wrappingKeyIdOf,
+  type Vault,
+} from '@scs/protocol/resources';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { World } from '@scs/protocol/testing/world.ts';
@@ -49,6 +57,7 @@ const contextOf = (cluster: MemoryCluster, more: Partial<VaultContext>): VaultCo
   genesisDigest: '0'.repeat(64),
   trustDigest: '1'.repeat(64),
   sizeBands: 4,
+  actorShareBasisPoints: 10_000,
   now: () => 0,
   healthOf: async () => undefined,
   ...more,
@@ -554,4 +563,43 @@ test('a status that the API server keeps refusing gives way to Unknown, in one w
   cluster.onRequest = () => undefined;
   await afterMinutes(5);
   expect(statusIn(cluster).state).toBe(before.state);
+});
+
+const submitters = (count: number): string[] =>
+  Array.from({ length: count }, (_, i) => `0x${String(i + 1).padStart(64, '0')}`);
+const [ANN, BEN, CAT] = submitters(3);
+/** Returns the spec that the running Vault is told to enforce, and its status. */
+const declaredFor = async (spec: object, actorShareBasisPoints = 10_000) => {
+  let declared: VaultSpec | undefined;
+  const healthOf: VaultContext['healthOf'] = (address, signed, signal) => {
+    declared = VaultSpec.parse(JSON.parse(JSON.parse(signed.declaration).spec));
+    return enforcing()(address, signed, signal);
+  };
+  const { status } = await reconcileRunning(withSpec(spec), { healthOf, actorShareBasisPoints }, { key: 'a2V5' });
+  return { declared: declared!, status };
+};
+const ruled = (actor: string | undefined, budgetPercent?: number) => ({ actor, budgetPercent });
+
+test.each<[string, object, number, (number | undefined)[]]>([
+  ['a lone submitter keeps all', { actors: [ANN] }, 10_000, [undefined]],
+  ['so does one with two keys', { actors: [ANN, BEN], keyChanges: [{ from: ANN, to: BEN }] }, 10_000, [undefined]],
+  ['a name that means nobody takes nothing', { actors: [ANN, 'nobody'] }, 10_000, [undefined]],
+  ['two get a half each', { actors: [ANN, BEN] }, 10_000, [50, 50]],
+  ['a rule without a share gets one', { actors: [ANN, BEN], rules: [ruled(CAT)] }, 10_000, [33, 33, 33]],
+  ['a small share leaves the rest', { actors: [ANN], rules: [ruled(BEN, 20)] }, 10_000, [80, 20]],
+  ['a large share leaves an equal one', { actors: [ANN], rules: [ruled(BEN, 100)] }, 10_000, [50, 100]],
+  ['the owner may let each spend all', { rules: [ruled(ANN, 100), ruled(BEN, 100)] }, 10_000, [100, 100]],
+  ["the policy's own share is enough", { actors: [ANN, BEN] }, 5000, [undefined, undefined]],
+])('B4: of the budget, %s', async (_, spec, share, percents) => {
+  const { declared } = await declaredFor(spec, share);
+  expect(permittedActors(declared).map((actor) => ruleFor(declared, actor)?.budgetPercent)).toEqual(percents);
+});
+
+test('B4: submitters for whom no rule is left wait until the policy gives each a share', async () => {
+  const actors = submitters(34);
+  const { declared, status } = await declaredFor({ actors });
+  expect(permittedActors(declared)).toEqual(actors.slice(0, 32));
+  expect(status).toMatch(/the last 2 of spec.actors may not ask.*actorShareBasisPoints/);
+  const voted = await declaredFor({ actors }, 1000);
+  expect([voted.declared.actors, voted.status]).toEqual([actors, expect.not.stringContaining('may not ask')]);
 });

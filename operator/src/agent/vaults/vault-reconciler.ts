@@ -1,7 +1,7 @@
 /** Reconciles a Vault: creates its objects, checks its health and registers it with the masters. */
 import { signStatement } from '@scs/protocol/core';
 import type { VaultOffer } from '@scs/protocol/log';
-import type { Vault, VaultStatus } from '@scs/protocol/resources';
+import { defaultShares, type DefaultShares, type Vault, type VaultStatus } from '@scs/protocol/resources';
 import { MastersUnavailable, readRecord, type MastersPort } from '@scs/proto';
 import * as kinds from '../../kube/kinds.ts';
 import type { Pod, Secret } from '../../kube/objects.ts';
@@ -16,6 +16,7 @@ import {
   type ActorDirectory,
 } from './actor-names.ts';
 import { predictRegistrationFailure } from './admission.ts';
+import { submittersLeftOut, withShares } from './budget-shares.ts';
 import { noteNeededKey } from './objects/data-key.ts';
 import { decideVault, isNormalReason } from './decide-vault.ts';
 import { deregister } from './deleted-vaults.ts';
@@ -37,6 +38,8 @@ export interface VaultContext extends ObjectsContext {
   readonly genesisDigest: string;
   /** The number of size bands that the policy prices. */
   readonly sizeBands: number;
+  /** The part of a Vault's budget that the policy in force allows one submitter. */
+  readonly actorShareBasisPoints: number;
   readonly now: () => number;
   /** Absent in simulation. */
   readonly startChecks?: Pick<StartChecks, 'verdictOf'> | undefined;
@@ -59,7 +62,8 @@ interface ResolvedManifest {
   /** The Vault as its owner wrote it, which may refer to actors by name. */
   readonly written: Vault;
   readonly actors: Awaited<ReturnType<typeof namedActors>>;
-  /** The same Vault with the actors' addresses. */
+  readonly shares: DefaultShares | undefined;
+  /** The same Vault with the actors' addresses and shares. */
   readonly vault: Vault;
 }
 
@@ -78,12 +82,14 @@ const reconcile = async (
 ): Promise<Requeue> => {
   if (written.metadata.deletionTimestamp) return {};
   const actors = await namedActors(context, written, signal);
-  const vault = withAddresses(written, actors);
+  const addressed = withAddresses(written, actors);
+  const shares = defaultShares(addressed.spec, context.actorShareBasisPoints);
+  const vault = withShares(addressed, shares);
   // Until a master answers, nobody knows whether the Vault is ours.
   if (isActorName(vault.spec.enterprise) && !actors.some(({ name }) => name === vault.spec.enterprise))
     return { requeueAfterMs: NOT_READY_MS };
 
-  const input = await applyAndObserve(context, { written, actors, vault }, refusals, signal);
+  const input = await applyAndObserve(context, { written, actors, shares, vault }, refusals, signal);
   const decision = decideVault(input, context.now());
   if (decision.register && !input.mastersReadOnly) await register(context, decision.register, refusals, signal);
   const leaves = decision.status.state === 'Retiring' && input.health?.payouts?.retirement === 'leaving';
@@ -102,7 +108,7 @@ const recheckMs = ({ vault, health }: VaultInput, status: VaultStatus): number =
 /** Applies the manifest if the Vault is this enterprise's, and gathers the facts for its status. */
 const applyAndObserve = async (
   context: VaultContext,
-  { written, actors, vault }: ResolvedManifest,
+  { written, actors, shares, vault }: ResolvedManifest,
   refusals: ReadonlyMap<string, RegistrationFailure>,
   signal: AbortSignal,
 ): Promise<VaultInput> => {
@@ -131,7 +137,7 @@ const applyAndObserve = async (
   // Do not start a Vault that cannot be registered.
   if (isOurs && !pod && !refusalAhead) unapplied = await ensureObjects(context, vault, pod, signal);
 
-  if (health) unapplied ??= unknownActors(actors) ?? ruleProblem;
+  if (health) unapplied ??= unknownActors(actors) ?? ruleProblem ?? submittersLeftOut(shares);
   return {
     vault,
     enterprise: enterprise.address,
