@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Vault } from '@scs/protocol/resources';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { readRecord } from '@scs/proto';
 import { reconcileVault } from '@scs/operator/internal/agent/vaults/vault-reconciler.ts';
 import * as kinds from '@scs/operator/internal/kube/kinds.ts';
 import type { ConfigMap, KubeObject, PersistentVolumeClaim, Secret } from '@scs/operator/internal/kube/objects.ts';
@@ -86,7 +87,8 @@ const aRunningVault = async () => {
     await program!.command('sources').catch(String);
   };
   const summary = () => program!.command('summary');
-  return { cluster, declare, expectSaid, restart, plugin, administer, deliver, summary };
+  const registered = () => readRecord(agent.masters, 'vault', 'alder/orders', { timeoutMs: 5_000 });
+  return { cluster, declare, expectSaid, restart, plugin, administer, deliver, summary, registered };
 };
 type RunningVault = Awaited<ReturnType<typeof aRunningVault>>;
 
@@ -209,4 +211,24 @@ test("a file's name and its headings reach the status, whatever characters they 
   await deliver('b.csv', 'customer\u0092s id,heading\nbob,revoked\n');
   await expectSaid(change, 'Ready', /^SourceFailed/);
   expect(await shown()).toMatchObject({ state: 'Degraded', sources: [{ state: 'Failed' }] });
+}, 600_000);
+
+test('K1, B4: a second submitter gets a share, and a lower band waits until the Vault has room in it', async () => {
+  const { declare, expectSaid, restart, summary, registered } = await aRunningVault();
+  const offerUnder = async (change: object) => declare(change).then(registered);
+  await declare();
+  await restart();
+  await expectSaid({}, 'Ready', /^Registered/);
+  expect(await summary()).not.toContain('budgetPercent');
+
+  const shared = { actors: [ROASTERY, actorKey('birch').address] };
+  const rules = shared.actors.map((actor) => ({ actor }));
+  await expect
+    .poll(() => offerUnder(shared), PATIENCE)
+    .toMatchObject({ rules: expect.arrayContaining(rules.map((rule) => expect.objectContaining(rule))) });
+  expect((await summary()).match(/"budgetPercent": ?50/g)).toHaveLength(2);
+
+  expect(await offerUnder({ sizeBand: 0 })).toMatchObject({ sizeBand: 1 });
+  await restart();
+  await expect.poll(() => offerUnder({ sizeBand: 0 }), PATIENCE).toMatchObject({ sizeBand: 0 });
 }, 600_000);

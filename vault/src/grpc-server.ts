@@ -77,6 +77,7 @@ export interface ServerOptions extends ReleaseContext {
   readonly rules?: () => RulesReport | undefined;
   readonly payouts?: () => PayoutsReport | undefined;
   readonly wrappingKeyId?: () => string;
+  readonly hasRoomInBand?: () => boolean | undefined;
   readonly backups?: () => Partial<Pick<HealthReply, 'lastBackupTime' | 'lastRestore'>>;
   /** Present if the Vault parses receipts. */
   readonly desk?: ReaderQueue | undefined;
@@ -170,6 +171,7 @@ const healthReply = async (request: HealthRequest, options: ServerOptions): Prom
     specDigest: enforcement?.digest ?? '',
     specProblem: refused && refused !== MANIFEST_PENDING ? refused.message : '',
     wrappingKeyId: options.wrappingKeyId?.() ?? '',
+    hasRoomInBand: options.hasRoomInBand?.(),
     ...options.backups?.(),
     sources: JSON.stringify(options.sources?.()) ?? '',
     rules: JSON.stringify(options.rules?.()) ?? '',

@@ -30,6 +30,8 @@ export class ProcessState {
   hasServed = false;
   /** Set while imports that a restore lost have not returned. */
   missingImports: VaultHealthStatus | undefined;
+  /** Whether the manifest's size band had room at the start. */
+  hasRoomInBand: boolean | undefined;
   payouts: PayoutsReport | undefined;
 
   store: VaultStore | undefined;

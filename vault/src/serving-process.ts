@@ -22,6 +22,7 @@ import { missingRecords, SERVING, readinessOf } from './readiness.ts';
 import { startRights } from './rights/server.ts';
 import { sponsorClient } from './rights/sponsor-client.ts';
 import { openServices, type Services, type ServingProcess } from './services.ts';
+import { BandRoom } from './store/band-room.ts';
 import { StoreError } from './store/database/database.ts';
 import { advanceWallets } from './store/subjects/wallet-changes.ts';
 import type { VaultStore } from './store/vault-store.ts';
@@ -154,6 +155,7 @@ const listenForGrpc = async (
     rules: () => notes.report,
     payouts: () => state.payouts,
     wrappingKeyId: () => keeper.wrappingKeyId,
+    hasRoomInBand: () => state.hasRoomInBand,
     onCall: probes.countCall,
   });
   cleanup.defer(() => server.close());
@@ -229,9 +231,15 @@ const startLoops = (
     await (state.missingImports ? advanceWallets(store) : dividends.runOnce());
     state.payouts = await payoutsReport(context);
   };
+  const band = new BandRoom(store.sizeBand);
+  const checkBand = async (): Promise<void> => {
+    // The people of a lost import will be back.
+    if (!state.missingImports) state.hasRoomInBand ??= await store.database.read((sql) => band.hasRoom(sql));
+  };
   state.follower = new TaskFollower({ ...context, uses, sources, signatureClock: now, onDone: probes.countTask });
   return [
     every(READINESS_POLL_MS, checkReadiness),
+    every(READINESS_POLL_MS, checkBand, 'the people are not compared with the size band; trying again'),
     state.follower.run(ending),
     every(READINESS_POLL_MS, () => watchMissingImports(store, state), 'missing imports are not known'),
     // Lost imports should not wait for their sources' schedules.

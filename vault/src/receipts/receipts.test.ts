@@ -348,3 +348,30 @@ if (LONG_RUN)
       expect([await recordsOf('ann'), (await scenario.receipts.list('ben')).total]).toEqual([[], 1]);
     },
   );
+
+test('K1: a full size band takes no further person, and an erasure frees no place that anybody could probe', async () => {
+  const sizes = [1, 8];
+  const vault = await aReadingVault(aReadingGenesis(), {}, () => ({ sizeBand: { band: 0, sizes } }));
+  const startReader = () =>
+    aCannedReader(vault, (picture) => ReceiptReading.parse(JSON.parse(Buffer.from(picture).toString())));
+  const add = (subject: string, time: string) =>
+    vault.receipts.add({ subject, name: 'a.jpg', content: utf8(JSON.stringify(at(time))) });
+  const keep = (subject: string, { document }: Receipt) =>
+    vault.receipts.keep(subject, document, { ...CORRECTION, isAnotherPurchase: true });
+  const full = { code: 'QuotaExceeded', detail: expect.stringContaining('no further people') };
+
+  const reader = await startReader();
+  const [anns, bens] = [await add('ann', '10:00'), await add('ben', '11:00')];
+  await keep('ann', anns);
+  await expect(keep('ben', bens)).rejects.toMatchObject(full);
+  await expect(add('ben', '12:00')).rejects.toMatchObject(full);
+  expect(await keep('ann', await add('ann', '13:00'))).toMatchObject({ state: 'kept' });
+
+  await vault.store.erase('ann');
+  expect(await vault.recordsOf('ann')).toEqual([]);
+  await expect(keep('ben', bens)).rejects.toMatchObject(full);
+
+  reader.stop();
+  await vault.restart(async () => undefined, { sizeBand: { band: 1, sizes } });
+  expect(await keep('ben', bens)).toMatchObject({ state: 'kept' });
+});

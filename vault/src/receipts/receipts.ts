@@ -24,6 +24,7 @@ import { policyAt } from '@scs/proto';
 import type { Logger } from '@scs/runtime';
 import { RequestRefused } from '../rights-api/problem.ts';
 import type { ReceiptCorrection, Fields, Receipt, ReceiptList } from '../rights-api/receipts-api.ts';
+import { BandRoom } from '../store/band-room.ts';
 import { hasConsented } from '../store/subjects/consents.ts';
 import type { Sql } from '../store/database/database.ts';
 import { payoutAccountOf } from '../store/dividends/payout-accounts.ts';
@@ -110,12 +111,14 @@ export class Receipts {
   /** The queue from which reader slices fetch the pictures to parse. */
   readonly desk: ReaderQueue;
   readonly #options: ReceiptsOptions;
+  readonly #band: BandRoom;
   #terms: ParseTerms | undefined;
   /** The number of the last interval, since 1970, in which the due tasks were sent. */
   #sentInterval: number | undefined;
 
   constructor(options: ReceiptsOptions) {
     this.#options = options;
+    this.#band = new BandRoom(options.store.sizeBand);
     this.desk = new ReaderQueue(options.genesisDigest, (enclave) => this.#problemOf(enclave));
   }
 
@@ -272,6 +275,15 @@ export class Receipts {
     if (Number(allReceipts) >= limit)
       throw quotaExceeded(`This service has reached its limit of ${limit} receipts. The company can raise it.`);
     if (Number(ownReceipts) >= MAX_RECEIPTS_PER_PERSON) throw new RequestRefused('TooManyDocuments');
+    const beyondBand = await this.#bandRefusal(sql, subject);
+    if (beyondBand) throw beyondBand;
+  }
+
+  /** Beyond its size band, a Vault's joins can fail after they are paid for. */
+  async #bandRefusal(sql: Sql, subject: bigint): Promise<RequestRefused | undefined> {
+    if (await this.#band.hasRoomFor(sql, subject)) return undefined;
+    this.#options.log.warn({ code: 'QuotaExceeded' }, 'the size band takes no further people: raise spec.sizeBand');
+    return quotaExceeded('This service takes no further people. The company can raise its size band.');
   }
 
   async #digestKey({ parse }: Policy): Promise<{ readonly digestKey?: string }> {
@@ -323,7 +335,7 @@ export class Receipts {
     return receiptById(sql, id);
   }
 
-  /** Stores nothing and returns a refusal if the receipt gets a twin that she has not accepted. */
+  /** Stores nothing and returns a refusal if the receipt gets a twin that she has not accepted, or the band is full. */
   async #claimAndKeep(
     sql: Sql,
     receipt: Omit<ReceiptToKeep, 'producer'>,
@@ -338,6 +350,8 @@ export class Receipts {
     const accepted = before.isKept ? twinsOf(all, id, before.purchase) : [];
     const twin = twinsOf(all, id, purchase).find((other) => !accepted.includes(other));
     if (twin && !acceptsTwins) return new RequestRefused('ReceiptKnown', twinMessage(twin));
+    const beyondBand = await this.#bandRefusal(sql, subject);
+    if (beyondBand) return beyondBand;
 
     const repeats = await repeatOf(sql, { id, subject, purchase }, all, store.keys.subjectKey);
     // A misread copy has passed as new, and her correction shows that its purchase has a reward.

@@ -470,3 +470,25 @@ test.each([
   expect(conditionAt('TasksAccepted', '2030-02-01')).toMatchObject({ status: 'False', reason: 'VaultEnded', message });
   expect(conditionAt('Ready', '2030-02-01')).toMatchObject({ status: 'True', message });
 });
+
+test.each<[string, Partial<VaultHealth>, number, boolean]>([
+  ['has room for its people', { hasRoomInBand: true }, 1, false],
+  ['is too small for its people', { hasRoomInBand: false }, 2, true],
+  ['has not been compared with its people yet', {}, 2, false],
+  ['has not reached the running Vault', { hasRoomInBand: true, specDigest: '' }, 2, false],
+])('K1: a lowered band that %s', (_, reported, sizeBand, isNamed) => {
+  const { register, status } = decide({
+    certified: { ...certified, sizeBand: 2, revision: 1 },
+    health: { ...health, ...reported },
+  });
+  expect(register?.sizeBand).toBe(sizeBand);
+  expect(JSON.stringify(status).includes('the masters keep band 2')).toBe(isNamed);
+});
+
+test('K1: a Vault that keeps or raises its band shows nothing of how full it is', () => {
+  for (const sizeBand of [0, 1]) {
+    const decided = (hasRoomInBand: boolean) =>
+      decide({ certified: { ...certified, sizeBand }, health: { ...health, hasRoomInBand } });
+    expect(decided(false)).toEqual(decided(true));
+  }
+});

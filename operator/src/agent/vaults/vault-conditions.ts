@@ -7,6 +7,7 @@ import { checking } from '../slices/start-verdict.ts';
 import { rulesEnforced } from './enforcement.ts';
 import { approvalsInForce } from './approval-status.ts';
 import { rightsObjectName } from './objects/rights-objects.ts';
+import { bandNotLowered } from './size-band.ts';
 import type { JudgedInput, VaultInput } from './vault-input.ts';
 
 /** A Vault that reports no sources keeps those of its status. */
@@ -82,8 +83,10 @@ const joinsPrivate = ({ vault: { metadata, spec }, simulated }: VaultInput): New
 };
 
 /** This condition exists only while part of the manifest has no effect. */
-const manifestApplied = ({ unapplied }: VaultInput): NewCondition[] =>
-  unapplied ? unmet('ManifestApplied', unapplied.reason, unapplied.message) : [];
+const manifestApplied = (input: JudgedInput): NewCondition[] => {
+  const unapplied = input.unapplied ?? bandNotLowered(input);
+  return unapplied ? unmet('ManifestApplied', unapplied.reason, unapplied.message) : [];
+};
 
 /** This condition exists only while the cluster keeps new enclaves from starting. */
 const enclavesStart = ({ enclaves }: VaultInput): NewCondition[] =>

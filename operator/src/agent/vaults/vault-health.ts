@@ -62,6 +62,7 @@ export const vaultHealth = (caller: Caller, log: { readonly debug: (facts: objec
         specDigest: reply.specDigest,
         specProblem: reply.specProblem,
         wrappingKeyId: reply.wrappingKeyId,
+        hasRoomInBand: reply.hasRoomInBand,
         suspended: reply.suspended,
         tables: reply.tables ? TablesReport.parse(JSON.parse(reply.tables)) : undefined,
         payouts: reply.payouts ? PayoutsReport.parse(JSON.parse(reply.payouts)) : undefined,

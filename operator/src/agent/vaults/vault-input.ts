@@ -36,6 +36,8 @@ export interface VaultHealth extends EnforcementReport {
   readonly suspended?: readonly string[];
   /** The ID of the key in the data key's Secret that the Vault needs. Empty if it needs none. */
   readonly wrappingKeyId?: string;
+  /** Whether the size band of its manifest has room for its people. Undefined before it knows. */
+  readonly hasRoomInBand?: boolean | undefined;
 }
 export interface VaultInput {
   readonly vault: Vault;

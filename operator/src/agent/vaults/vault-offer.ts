@@ -4,6 +4,7 @@ import type { VaultOffer } from '@scs/protocol/log';
 import { permittedActors, VaultSpec, type Matching } from '@scs/protocol/resources';
 import { sameOffer, wholeMicroRho } from '@scs/protocol/rules';
 import { withFields, withImportedFacts, type ImportedFacts } from './offered-fields.ts';
+import { offeredBand } from './size-band.ts';
 import type { JudgedInput, VaultHealth, VaultInput } from './vault-input.ts';
 
 const MAX_OFFERED_ACTORS = 1000;
@@ -27,11 +28,12 @@ export const sealedRules = ({ vault, health }: VaultInput): VaultOffer['rules'] 
  * - somebody registered the Vault with a stolen key.
  */
 export const offerOf = (
-  { vault, enterprise, certified, unenforced, protocolVersion = 0 }: JudgedInput,
+  input: JudgedInput,
   health: VaultHealth,
   rules: VaultOffer['rules'],
   imported: ImportedFacts = {},
 ): VaultOffer => {
+  const { vault, enterprise, certified, unenforced, protocolVersion = 0 } = input;
   const spec = VaultSpec.parse(vault.spec);
   const isOutdated = unenforced?.reason === 'VaultOutdated';
   const limits = publicLimits(spec);
@@ -44,7 +46,7 @@ export const offerOf = (
     domains: withImportedFacts(withFields(spec), imported),
     // An outdated Vault can't be told to stop, so the masters must stop asking it.
     actors: isOutdated ? [] : permittedActors(spec).slice(0, MAX_OFFERED_ACTORS),
-    sizeBand: spec.sizeBand,
+    sizeBand: offeredBand(input),
     revision: certified?.revision ?? 0,
     journal: health.journal,
     ...(limits.length > 0 && { limits }),

@@ -2,9 +2,10 @@
 import { crowdNotes, importNote, MIN_PLACEHOLDER_ROWS, normalizeName, type ImportNote } from '@scs/ingest';
 import { columnOf, COMPARED_NAMES, mayHaveCrowd } from '@scs/ingest/staging';
 import { RECORD_CAP } from '@scs/protocol/plan';
+import { allRecordsSql, mostPeopleIn } from '../../store/band-room.ts';
 import { recordsTable } from '../../store/database/schema.ts';
 import type { SizeBand } from '../../store/store-options.ts';
-import { allRecordsSql, type RecordStep } from './incoming.ts';
+import type { RecordStep } from './incoming.ts';
 
 /** The owner is warned from this share of the band on, or if so many more files like this one would outgrow it. */
 const WARNED_SHARE = 0.75;
@@ -45,7 +46,7 @@ const peopleWithRecords = async ({ sql, id }: RecordStep): Promise<{ all: number
 export const sizeBandNotes = async (step: RecordStep, sizeBand: SizeBand | undefined): Promise<ImportNote[]> => {
   if (!sizeBand) return [];
   const { band, sizes } = sizeBand;
-  const most = sizes[Math.min(band, sizes.length - 1)]!;
+  const most = mostPeopleIn(sizeBand);
   // Counting the names is cheap, and spares a small Vault the pass over its records.
   if (2 * Number(await step.sql.countRows('subjects')) <= most) return [];
   const { all, before } = await peopleWithRecords(step);

@@ -8,7 +8,6 @@ import { quoteIdentifier } from '@scs/protocol/core';
 import type { Mapping } from '@scs/protocol/resources';
 import type { ImportNote } from '@scs/ingest';
 import { attributesOf, deletedSql, keyPartsOf, stagedRowsSql, wholeKeySql, type StagedFile } from '@scs/ingest/staging';
-import { recordsTable, storedDomains } from '../../store/database/schema.ts';
 import { keyHashSql, keyRangeSql, shortHashSql } from '../../store/imports/record-keys.ts';
 import type { ImportStep } from './import-request.ts';
 
@@ -37,12 +36,6 @@ export const equalSql = (a: string, b: string, columns: readonly string[]): stri
 export const fittedSql = ({ fitted }: StagedFile, records: string): string => {
   const values = Array.from(fitted, ([name, value]) => `${value} AS ${quoteIdentifier(name)}`);
   return values.length === 0 ? records : `(SELECT * REPLACE (${values.join(', ')}) FROM ${records})`;
-};
-
-/** Selects the subject and the import of the records of all tables. */
-export const allRecordsSql = async (sql: RecordStep['sql']): Promise<string> => {
-  const tables = Array.from((await storedDomains(sql)).keys(), (domain) => recordsTable(domain));
-  return `(${tables.map((table) => `SELECT subject, "import/id" FROM ${table}`).join(' UNION ALL ')})`;
 };
 
 export const KEY_COLUMNS = ['"import/key"', '"import/line"', '"import/range"'];

@@ -6,7 +6,8 @@ import { ImportError, importNote, type ImportNote } from '@scs/ingest';
 import { columnOf, nameFormNotes, namesPeople } from '@scs/ingest/staging';
 import { dependsOnNames } from '../../store/imports/name-expressions.ts';
 import type { AccountRange } from '../../store/subjects/accounts.ts';
-import { allRecordsSql, type RecordStep } from './incoming.ts';
+import { allRecordsSql } from '../../store/band-room.ts';
+import type { RecordStep } from './incoming.ts';
 import { heldBack, LEAST_GUARDED, type LossGuard } from './losses.ts';
 
 /** All names of a file are new. If `extended`, most are a known name with one more part. */
