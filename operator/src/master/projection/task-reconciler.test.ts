@@ -24,6 +24,7 @@ const scenario = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'di
     task: () => cluster.find<Task>('Task', name),
     deleteTask: () => cluster.remove('Task', name),
     isReadOnly: false,
+    sealedResult: utf8('sealed') as Uint8Array | undefined,
   };
   /** A watch reports each write, the master's own too. */
   const reportResult = (): void => reconciler.resultChanged(uid, server.map()?.metadata.resourceVersion);
@@ -41,7 +42,7 @@ const scenario = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'di
     cluster,
     log: { state: () => world.state, leaf: () => undefined, isPrimary: () => isPrimary },
     tasks: () => ({ byUid: server.task }),
-    blobs: { find: async () => utf8('sealed') },
+    blobs: { find: async () => server.sealedResult },
     blockAt: async (height: bigint) => world.blocks.find((block) => block.height === height),
     events: { record: (event: EventOccurrence) => events.push(event) },
     genesis: world.genesisDigest,
@@ -95,6 +96,16 @@ test('N6: a result is written once, and again when it was altered or deleted; la
   remove();
   await look();
   expect(server.map()).toMatchObject({ data });
+});
+
+test('X1: a master that was restored without a sealed result leaves the answer in the cluster', async () => {
+  const { server, store, look } = scenario();
+  await look();
+  const { data, binaryData } = server.map()!;
+  server.sealedResult = undefined;
+  store(server.map()!);
+  await look();
+  expect([server.map()?.data, server.map()?.binaryData]).toEqual([data, binaryData]);
 });
 
 test("a finished Task keeps the time of each Vault's release, and is not written again for it", async () => {
