@@ -170,7 +170,7 @@ slices:
     # How many tasks a warm pod serves at once. It holds the records of one of them at a time.
     # @schema {type: integer, minimum: 1, maximum: 64}
     tasks: 16
-    # Start new processes for every task, and not only for a submitter's module, so that nothing of a task stays in memory. A pod then serves one task at a time, and each costs about a second more of its CPU time.
+    # Start new processes for every task, and not only a new executor for a module or another submitter, so that nothing of a task stays in memory. A pod then serves one task at a time, and each costs about a second more of its CPU time.
     freshProcesses: false
     # After so many seconds without a task, none is kept until the next one.
     # @schema {type: integer, minimum: 60, maximum: 604800}

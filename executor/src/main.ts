@@ -1,7 +1,8 @@
 /**
  * scs-executor runs beside the enclave sidecar in a slice's pod. It reads SCS_SOCKET, SCS_LOG_LEVEL
  * and SCS_THREADS. With SCS_WARM=true it serves one task after another in a child process, which
- * it replaces for a module or, with SCS_FRESH_PROCESSES=true, for each task.
+ * it replaces for a module and for another submitter or, with SCS_FRESH_PROCESSES=true, for each
+ * task.
  */
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';

@@ -7,7 +7,8 @@ import { workInWarmPod } from './warm-work.ts';
 
 /**
  * Returns the tasks that one process works on. Its sidecar offers them in order, and does not
- * answer for `away`. After a name that ends in `+`, it asks the executor to run again.
+ * answer for `away`. After a name that ends in `+`, it asks the executor to run again. A name's
+ * submitter follows its `@`.
  */
 const served = async (offers: readonly string[], alwaysFresh: boolean): Promise<string[]> => {
   const waiting = [...offers];
@@ -20,7 +21,8 @@ const served = async (offers: readonly string[], alwaysFresh: boolean): Promise<
     const round = offers.length - waiting.length;
     const task = waiting.shift()!.replace('+', '');
     if (task === 'away') throw Object.assign(new Error('no work'), { code: status.UNAVAILABLE });
-    return create(WorkSchema, { task, round, module: new Uint8Array(task.startsWith('module') ? 8 : 0) });
+    const [, submitter = ''] = task.split('@');
+    return create(WorkSchema, { task, submitter, round, module: new Uint8Array(task.startsWith('module') ? 8 : 0) });
   };
   const never = () => new Promise<never>(() => undefined);
   const ports = {
@@ -36,12 +38,15 @@ const served = async (offers: readonly string[], alwaysFresh: boolean): Promise<
 };
 
 test.each`
-  what                                       | offers                             | fresh    | done
-  ${'stays for tasks without code'}          | ${['a', 'b+', 'b', 'c']}           | ${false} | ${['a', 'b+', 'b', 'c']}
-  ${'leaves a module to a fresh one'}        | ${['a', 'module', 'b']}            | ${false} | ${['a']}
-  ${'also in the middle of another task'}    | ${['a+', 'module', 'module', 'b']} | ${false} | ${['a+']}
-  ${'ends after a module'}                   | ${['module+', 'module', 'a']}      | ${false} | ${['module+', 'module']}
-  ${'ends when its module is withdrawn'}     | ${['module+', 'a', 'a']}           | ${false} | ${['module+']}
-  ${'serves one task if that is the choice'} | ${['a+', 'a', 'b']}                | ${true}  | ${['a+', 'a']}
-  ${'waits for its sidecar'}                 | ${['away', 'away', 'module', 'a']} | ${false} | ${['module']}
+  what                                         | offers                             | fresh    | done
+  ${'stays for tasks without code'}            | ${['a', 'b+', 'b', 'c']}           | ${false} | ${['a', 'b+', 'b', 'c']}
+  ${'stays for one submitter'}                 | ${['a@ann', 'b@ann']}              | ${false} | ${['a@ann', 'b@ann']}
+  ${'leaves another submitter to a fresh one'} | ${['a@ann', 'b@bob', 'c@ann']}     | ${false} | ${['a@ann']}
+  ${'also after a task that was withdrawn'}    | ${['a@ann+', 'b@bob', 'b@bob']}    | ${false} | ${['a@ann+']}
+  ${'leaves a module to a fresh one'}          | ${['a', 'module', 'b']}            | ${false} | ${['a']}
+  ${'also in the middle of another task'}      | ${['a+', 'module', 'module', 'b']} | ${false} | ${['a+']}
+  ${'ends after a module'}                     | ${['module+', 'module', 'a']}      | ${false} | ${['module+', 'module']}
+  ${'ends when its module is withdrawn'}       | ${['module+', 'a', 'a']}           | ${false} | ${['module+']}
+  ${'serves one task if that is the choice'}   | ${['a+', 'a', 'b']}                | ${true}  | ${['a+', 'a']}
+  ${'waits for its sidecar'}                   | ${['away', 'away', 'module', 'a']} | ${false} | ${['module']}
 `('A2: a process $what', async ({ offers, fresh, done }) => expect(await served(offers, fresh)).toEqual(done));

@@ -1,6 +1,6 @@
 /**
- * In a warm pod, an executor process serves one task after another. A submitter's module runs in a process that serves
- * no other task, before or after (rule A2; docs/design/lifecycle.md, "Warm pods").
+ * In a warm pod, an executor process serves one submitter's tasks, one after another. A submitter's module runs in a
+ * process that serves no other task, before or after (rule A2; docs/design/lifecycle.md, "Warm pods").
  */
 import { status } from '@grpc/grpc-js';
 import type { Work } from '@scs/proto';
@@ -35,14 +35,17 @@ const forOneTask = ({ enclave, sleep, stopped }: ExecutorPorts, accepts: (work: 
 
 /**
  * Serves tasks until this process must be replaced. A process that has served a task refuses a
- * module, and the sidecar offers that work again to the next process. With `alwaysFresh`, every
- * task gets a process of its own.
+ * module and another submitter's task, whose plan could read what is left in its memory. The
+ * sidecar offers that work again to the next process. With `alwaysFresh`, every task gets a
+ * process of its own.
  */
 export const workInWarmPod = async (ports: ExecutorPorts, alwaysFresh: boolean): Promise<ExecutorEnding> => {
+  let ownSubmitter: string | undefined;
   for (let tasksServed = 0; ; tasksServed++) {
     let needsOwnProcess = alwaysFresh;
-    const accepts = ({ module }: Work): boolean => {
-      if (module.length > 0) needsOwnProcess = true;
+    const accepts = ({ module, submitter }: Work): boolean => {
+      ownSubmitter ??= submitter;
+      if (module.length > 0 || submitter !== ownSubmitter) needsOwnProcess = true;
       return tasksServed === 0 || !needsOwnProcess;
     };
     const ending = await workUntilReleased({ ...ports, enclave: forOneTask(ports, accepts) });

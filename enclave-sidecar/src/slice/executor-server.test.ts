@@ -15,6 +15,7 @@ const item: WorkItem = {
   eligible: '/e',
   memoryLimitBytes: 1n,
   timeoutMs: 1,
+  submitter: '0xa',
 };
 const program = 'ab'.repeat(32);
 const never = new AbortController().signal;

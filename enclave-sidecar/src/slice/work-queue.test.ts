@@ -10,6 +10,7 @@ const item: WorkItem = {
   eligible: '/e',
   memoryLimitBytes: 1n,
   timeoutMs: 1,
+  submitter: '0xa',
 };
 const result: WorkResult = { kind: 'failed', code: 'MemoryExceeded', message: '' };
 const never = (): AbortSignal => new AbortController().signal;

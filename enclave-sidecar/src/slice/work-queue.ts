@@ -8,6 +8,7 @@ import { ChangeNotifier } from '../changes.ts';
 
 export interface WorkItem {
   readonly task: string;
+  readonly submitter: string;
   readonly plan: Uint8Array;
   readonly snapshot: string;
   readonly laterSegments?: { readonly path: string; readonly removes: boolean }[];

@@ -29,13 +29,20 @@ export const COMPUTE_OFFER: VaultSpec['domains'] = [
   { name: 'retail.purchase', usages: ['marketing', 'analytics'], classes: ['query', 'compute'] },
 ];
 /** Registers each Vault again, adding the class compute. */
-export const offerCompute = (world: World, sizeBand = 1): World => {
+export const offerCompute = (world: World, sizeBand = 1, changes: Parameters<typeof anOffer>[1] = {}): World => {
   for (const vault of vaultNames) {
     const { publicKey, noiseKeyCommitment, revision } = world.state.must('vault', vault);
     world.block(
       registerCommand(
         world,
-        anOffer(vault, { publicKey, noiseKeyCommitment, revision: revision + 1, domains: COMPUTE_OFFER, sizeBand }),
+        anOffer(vault, {
+          publicKey,
+          noiseKeyCommitment,
+          revision: revision + 1,
+          domains: COMPUTE_OFFER,
+          sizeBand,
+          ...changes,
+        }),
       ),
     );
   }

@@ -313,9 +313,9 @@ const dispatch = (group: TestGroup, task: ReturnType<typeof aTask>): string => {
   return uid;
 };
 
-test('A2: a warm pod has several tasks, each with its own keys; only a module gets a process of its own', async () => {
+test('A2: a warm pod has several tasks, each with its own keys; a module and another submitter get a new process', async () => {
   await using group = await TestGroup.start((task, world) => {
-    offerCompute(world, 0);
+    offerCompute(world, 0, { actors: ['roastery', 'stranger'].map((name) => actorKey(name).address) });
     return task;
   }, withSidecar);
   const pod = await warmPod(group, {});
@@ -323,12 +323,13 @@ test('A2: a warm pod has several tasks, each with its own keys; only a module ge
     { program: { code: aModule('(nop)'), inputs: ['age_group'] }, output: { vector: { length: 1, bound: 5 } } },
     aTask().asking().named('module'),
   );
-  const later = [aTask().asking().named('second'), module, aTask().asking().named('last')];
+  const rivals = aTask().asking().by('stranger').named('rivals');
+  const later = [aTask().asking().named('second'), module, aTask().asking().named('fourth'), rivals];
   const tasks = [group.uid, ...later.map((task) => dispatch(group, task))];
   for (const task of tasks) await pod.release(task);
   expect((await pod.agent.serve({})).tasks).toMatchObject(tasks.map((task) => ({ task, code: '' })));
   for (const task of tasks) await pod.leave(task);
-  expect(pod.traces(tasks)).toEqual({ keys: 4, processes: [0, 0, 1, 2], files: [] });
+  expect(pod.traces(tasks)).toEqual({ keys: 5, processes: [0, 0, 1, 2, 3], files: [] });
 });
 
 test('A2: where the enterprise asks for it, each task of a warm pod has processes of its own', async () => {

@@ -43,6 +43,7 @@ test('A2: the executor gets read-only files of one range or of some subjects, wh
     { text: 'old', subjects: [11, 12], laterSegments: [{ removes: true }, { removes: false }], timeoutMs: 180_000 },
     { text: 'records', subjects: [2, 21], laterSegments: [], linked: [], memoryLimitBytes: 1_000n },
   ]);
+  expect(slice.runs[0]).toHaveProperty('submitter', slice.record.spec.submitter);
   expect(slice.runs[0]).not.toHaveProperty('bandSubjects');
   expect([...modes]).toEqual([0o400]);
   expect(leftIn(slice)).toEqual([]);

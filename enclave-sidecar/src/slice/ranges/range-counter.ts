@@ -159,6 +159,7 @@ export class RangeCounter {
     await orScratchFull(writeFile(eligible, subjectsParquet(subjects), { mode: 0o400 }));
     const work: WorkItem = {
       task,
+      submitter: session.view.latest!.spec.submitter,
       plan: encodePlan(planOfVault(plan, expected.vault)),
       snapshot: first!.path,
       laterSegments: later.map(({ path, removes = false }) => ({ path, removes })),
