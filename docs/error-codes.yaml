@@ -1409,6 +1409,13 @@ topics:
           agent runs again. An agent that is killed can't write that, so the console and the plugin also report it when
           the Vault's heartbeat is over three minutes old by your computer's clock.
         fix: Look at the Deployment `scs-agent`.
+      CertificateExpiring:
+        cause: |-
+          The TLS certificate of a master, an enterprise or a sponsor has less than 90 days left, or has expired. Its
+          peers then refuse it.
+        fix: |-
+          [Renew it](reference/operations.md#tls-versions-and-when-certificates-expire). The new one of a master or an
+          enterprise does not expire.
       ReconcileFailing:
         cause: |-
           An agent, a master or a signer fails at one object again and again, so that its status may be out of date.

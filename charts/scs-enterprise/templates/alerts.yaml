@@ -49,6 +49,12 @@ spec:
           annotations:
             summary: The agent keeps failing at a Vault or a slice, whose status may be out of date. Its log says why.
             runbook_url: "{{ $runbook }}#reconcilefailing"
+        - alert: CertificateExpiring
+          expr: scs_tls_certificate_remaining_seconds{ {{- $here }}} < 90 * 86400
+          labels: { severity: warning }
+          annotations:
+            summary: The TLS certificate of the agent and its pods, or the sponsor's, has less than 90 days left.
+            runbook_url: "{{ $runbook }}#certificateexpiring"
         - alert: CollateralExpiring
           expr: scs_collateral_expiry_timestamp_seconds{ {{- $here }}} - time() < 7 * 86400
           for: 15m

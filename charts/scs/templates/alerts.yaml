@@ -50,6 +50,12 @@ spec:
           annotations:
             summary: A master keeps failing to write an object, whose status may be out of date. Its log says why.
             runbook_url: "{{ $runbook }}#reconcilefailing"
+        - alert: CertificateExpiring
+          expr: scs_tls_certificate_remaining_seconds < 90 * 86400
+          labels: { severity: warning }
+          annotations:
+            summary: A master's TLS certificate has less than 90 days left.
+            runbook_url: "{{ $runbook }}#certificateexpiring"
         - alert: MasterAway
           expr: count by (namespace) (scs_log_height) < {{ $seats }} or absent(scs_log_height)
           for: 5m

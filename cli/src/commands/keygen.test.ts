@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { beforeAll, describe, expect, onTestFinished, test, afterAll } from 'vitest';
-import { chipStatement, SimulatedChip } from '@scs/protocol/attestation';
+import { pemsIn, chipStatement, SimulatedChip } from '@scs/protocol/attestation';
 import { addressOf, publicKeyOf, verifySignature } from '@scs/protocol/core';
 import { enterpriseIdentity, generateSealKey, open, packSealed, seal, unpackSealed } from '@scs/proto';
 import { PublicFile, readPublicFile, readSeed } from '@scs/client/internal/keys/key-folder.ts';
@@ -64,6 +64,14 @@ describe('keygen', () => {
     const publicKey = publicKeyOf(await readSeed(join(folder, name), file));
     expect(publicOf(name)).toMatchObject({ publicKey, address: addressOf(publicKey) });
   });
+
+  test.each(['master-1', 'enterprise-acme', 'agent-acme'])(
+    "%s: neither its certificate nor its issuer's expires",
+    (name) => {
+      const chain = pemsIn(readFileSync(join(folder, name, 'tls.crt'), 'utf8'));
+      expect(chain.map((pem) => new X509Certificate(pem).validToDate.getUTCFullYear())).toEqual([9999, 9999]);
+    },
+  );
 
   test("N10: an agent's certificate is its enterprise's, and nothing else of the enterprise is in its folder", () => {
     const [certificate] = readFileSync(join(folder, 'agent-acme', 'tls.crt'), 'utf8').split(

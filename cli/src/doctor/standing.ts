@@ -38,6 +38,11 @@ const MASTER_ALARMS: readonly Alarm[] = [
     message: "Its newest blocks are not backed up, and its log says why. Its Secret may lack the bucket's access keys.",
     fires: (metric) => metric('scs_backup_behind') > 0,
   },
+  {
+    reason: 'CertificateExpiring',
+    message: 'Its TLS certificate has less than 90 days left. Replace its key (docs/operate/recovery.md).',
+    fires: (metric) => metric('scs_tls_certificate_remaining_seconds') < 90 * 86_400,
+  },
 ];
 const SETTLEMENT_ALARMS: readonly Alarm[] = [
   {

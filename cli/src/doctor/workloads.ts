@@ -37,6 +37,14 @@ export const troubleOf = (pod: V1Pod, workloads: Pick<Workloads, 'events'>): str
   return unscheduled?.message ?? containerProblems.find(Boolean) ?? lastWarning(workloads, pod.metadata?.uid);
 };
 
+/** Shows the agent's warning of its certificate. That of a former pod may be about a former certificate. */
+export const certificateFindings = ({ pods, events }: Workloads): readonly HealthStatus[] => {
+  const names = new Set(pods.map(({ metadata }) => metadata?.name));
+  const reason = 'CertificateExpiring';
+  const warning = events.findLast((event) => event.reason === reason && names.has(event.involvedObject.name));
+  return warning ? [{ name: 'certificate', mood: 'bad', reason, message: warning.message ?? '' }] : [];
+};
+
 const podFindings = (workloads: Workloads): readonly HealthStatus[] =>
   workloads.pods.flatMap((pod): HealthStatus[] => {
     if (isReady(pod) || pod.status?.phase === 'Succeeded' || pod.metadata?.deletionTimestamp) return [];

@@ -12,7 +12,8 @@ export type NewKeys = Parameters<typeof writeKeyFolder>[1];
 export const keyFolderName = ({ kind, name }: PublicFile): string =>
   ['master', 'publisher', 'simulated-root'].includes(kind) ? name : `${kind}-${name}`;
 
-const CERTIFICATE_YEARS = 10;
+/** Trust rests on registered keys, so an expiry would only stop the group one day. */
+const CERTIFICATE_YEARS = Infinity;
 /** Backdates a certificate by a day, because another machine's clock may be behind. */
 const validFrom = (now: Date): Date => new Date(now.getTime() - 86_400_000);
 const newSeed = (): string => randomBytes(32).toString('hex');

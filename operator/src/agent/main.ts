@@ -6,7 +6,8 @@ import { hostname } from 'node:os';
 import type { Slice, Vault } from '@scs/protocol/resources';
 import { CollateralFetcher, machinesNamedIn } from '@scs/proto';
 import { reachMaster, realClock } from '@scs/runtime';
-import { createEventRecorder } from '../kube/events.ts';
+import { expiryWarning, publishCertificateExpiry } from '../kube/certificate-expiry.ts';
+import { createEventRecorder, type EventRecorder } from '../kube/events.ts';
 import { startHealth, type Health } from '../kube/health.ts';
 import { startInformer } from '../kube/informer.ts';
 import * as kinds from '../kube/kinds.ts';
@@ -37,6 +38,19 @@ import {
 } from './reconcilers.ts';
 
 const STUCK_MS = 120_000;
+/** Kubernetes keeps an event for an hour. */
+const WARN_AGAIN_MS = 20 * 60_000;
+
+/** `doctor` reads no Secret, so it learns of the certificate's expiry from this event. */
+const watchCertificate = ({ config, identity }: Agent, events: EventRecorder): void => {
+  const regarding = { apiVersion: 'v1', kind: 'Pod', metadata: { name: hostname(), namespace: config.namespace } };
+  const check = (): void => {
+    const note = expiryWarning(identity.tls, Date.now());
+    if (note) events.record({ regarding, type: 'Warning', reason: 'CertificateExpiring', action: 'Check', note });
+  };
+  check();
+  setInterval(check, WARN_AGAIN_MS).unref();
+};
 
 /** Watches the agent's namespace, and queues the work that each change calls for. */
 const startInformers = (
@@ -116,6 +130,7 @@ const run = async (signal: AbortSignal): Promise<void> => {
   const agent = await connectAgent();
   const { config, identity, cluster, masters } = agent;
   const health = await startHealth({ port: config.healthPort, logger: log });
+  publishCertificateExpiry(health.registry, identity.tls, Date.now);
   let synced = false;
   health.require({ name: 'informers', ready: () => synced });
   const collateral = keeperOf(agent, health.registry);
@@ -130,6 +145,7 @@ const run = async (signal: AbortSignal): Promise<void> => {
     instance: hostname(),
     logger: log,
   });
+  watchCertificate(agent, events);
   const tasks = new CertifiedTasks(masters, Date.now);
 
   const queue: WorkQueue<string> = createWorkQueue<string>({

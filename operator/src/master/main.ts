@@ -19,6 +19,7 @@ import { committeeOf, decodeGenesisFile } from '@scs/protocol/log';
 import { parseHostPort, realClock, type Logger } from '@scs/runtime';
 import { createCluster } from '../kube/client.ts';
 import { InheritedText, inheriting } from '../kube/inherited.ts';
+import { publishCertificateExpiry } from '../kube/certificate-expiry.ts';
 import { createRegistry, startHealth } from '../kube/health.ts';
 import { probe, type Check } from '../kube/probe.ts';
 import { HEALTH_LISTEN, LocalSeats, readConfig, type MasterConfig } from './startup/config.ts';
@@ -148,6 +149,7 @@ const runMaster = async (config: MasterConfig): Promise<void> => {
   const health = await startHealth({ ...parseHostPort(config.SCS_HEALTH_LISTEN), registry, logger });
   const markStarted = health.require({ name: 'state-read', ready: () => false });
   const options = await prepareMaster(config, logger);
+  publishCertificateExpiry(registry, options.tls, Date.now);
   if (config.SCS_RESTORE) await restoreFromBackup({ ...options, logger });
   // The log's socket serves blocks at once, and the state only when the master has started.
   let startedLog: Master['log'] | undefined;

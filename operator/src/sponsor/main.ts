@@ -53,7 +53,7 @@ const run = async (): Promise<void> => {
     // Each side accepts only the other's current certificate, so a new one must restart this pod.
     stuck: () => (isDeepStrictEqual(readTls(env), tls) ? [] : ['a certificate has changed']),
     unready: () => [],
-    metrics: () => metricsOf(sponsor),
+    metrics: () => metricsOf(sponsor, tls),
   };
   await serveHealth(probes, { port: env.SCS_HEALTH_PORT, logger });
   logger.info({ account: sponsor.address, port: server.port }, 'serving');

@@ -8,6 +8,7 @@ import { dividendCalls } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
 import { stakeRoles, type WalletAction } from '@scs/protocol/economy';
 import { digestOf, testKey } from '@scs/protocol/testing/keys.ts';
+import { createAuthority } from '@scs/proto';
 import { errorCode } from '@scs/runtime';
 import { metricsOf } from './metrics.ts';
 import { ANN, aSponsor, PAYER, signatureOn } from './testing/a-sponsor.ts';
@@ -187,7 +188,9 @@ describe('submitting', () => {
 
   test('a transaction that ran during an outage is booked afterwards, and the metrics follow', async () => {
     const { sponsor, ledger, prepare } = aSponsor();
-    const figures = async () => (await metricsOf(sponsor)).match(/(?<=^scs_sponsor_).*/gm);
+    const tls = await createAuthority(BEN.seed, 'sponsor', new Date(0), 1);
+    expect(await metricsOf(sponsor, tls)).toMatch(/^scs_tls_certificate_remaining_seconds -/m);
+    const figures = async () => (await metricsOf(sponsor, tls)).match(/(?<=^scs_sponsor_).*/gm);
     await sponsor.reconcile();
     ledger.onSubmit = () => (ledger.isDown = true);
     await expect(sponsor.submit(signatureOn(await prepare()))).rejects.toHaveProperty('hash');

@@ -111,4 +111,7 @@ const commonName = (identity: string): string =>
     .replace('scs://', '')
     .replace(/[/,=+]/g, '-')
     .slice(0, 40);
-const yearsAfter = (from: Date, years: number): Date => new Date(from.getTime() + years * 365 * 86_400_000);
+/** RFC 5280, 4.1.2.5, gives this date to a certificate that does not expire. */
+const NO_EXPIRY_MS = Date.UTC(9999, 11, 31, 23, 59, 59);
+const yearsAfter = (from: Date, years: number): Date =>
+  new Date(Math.min(from.getTime() + years * 365 * 86_400_000, NO_EXPIRY_MS));

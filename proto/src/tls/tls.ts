@@ -2,6 +2,7 @@
 import { hash, X509Certificate } from 'node:crypto';
 import { credentials, ServerCredentials, type ChannelCredentials, type ServerUnaryCall } from '@grpc/grpc-js';
 import { BoundedMap } from '@scs/runtime';
+import { withoutExpiry } from './trust-anchor.ts';
 
 export interface TlsFiles {
   readonly certificatePem: string;
@@ -29,7 +30,8 @@ export const authoritiesOf = (genesis: Registered): Authorities =>
     ),
   ]);
 
-const bundle = (authorities: Authorities): Buffer => Buffer.from([...authorities.values()].join('\n'));
+const bundle = (authorities: Authorities): Buffer =>
+  Buffer.from([...authorities.values()].map(withoutExpiry).join('\n'));
 
 export const serverCredentials = (tls: TlsFiles, authorities: Authorities): ServerCredentials =>
   ServerCredentials.createSsl(
@@ -48,7 +50,8 @@ export const clientCredentials = (tls: TlsFiles, authorities: Authorities, expec
   const authority = authorities.get(expected);
   if (!authority) throw new Error(`no authority is registered for ${expected}`);
   const isOwn = expected.startsWith(enterpriseIdentity('')) && expected === ownIdentity(tls);
-  return credentials.createSsl(Buffer.from(authority), Buffer.from(tls.keyPem), Buffer.from(tls.certificatePem), {
+  const anchor = Buffer.from(withoutExpiry(authority));
+  return credentials.createSsl(anchor, Buffer.from(tls.keyPem), Buffer.from(tls.certificatePem), {
     checkServerIdentity: (_host, certificate) => {
       if (uriOf(certificate) !== expected)
         return new Error(`the server's certificate names ${uriOf(certificate) ?? 'nobody'}, expected ${expected}`);

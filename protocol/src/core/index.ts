@@ -59,6 +59,7 @@ export {
   type MerkleEntry,
   type MerklePart,
 } from './merkle-parts.ts';
+export { derNodes } from './encoding/der.ts';
 export { MerkleMap, verifyEntryPath, type EvictedValueLoader } from './merkle.ts';
 export {
   asFlag,

@@ -1,19 +1,12 @@
 /** Each program's chart alerts on a reconcile that keeps failing, by the metric that its queue writes. */
-import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { Registry } from 'prom-client';
 import { afterAll, expect, test } from 'vitest';
-import { stringify } from 'yaml';
 import { queueMetrics } from '@scs/operator/internal/kube/metrics.ts';
-import { ensurePromtool } from '../../../tools/cluster/tools/tools.ts';
-import { tryRun } from '../../../tools/scripts/host/run.ts';
 import { openHelm } from './helm.ts';
+import { ALERTS, testRules } from './promtool.ts';
 
 const helm = await openHelm();
 afterAll(() => helm.close());
-
-const ALERTS = ['alerts.enabled=true', 'networkPolicy.metricsFrom[0].ipBlock.cidr=192.0.2.0/24'];
 
 test.each([
   ['scs', 'projection', ['simulation=true', 'devnet.enabled=true', 'submitterNamespaces={analysts}']],
@@ -39,13 +32,6 @@ test.each([
   };
 
   const objects = await helm.template(chart, { namespace: 'here', set: [...ALERTS, ...set] });
-  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-alerts-'));
-  const file = join(folder.path, 'test.yaml');
-  writeFileSync(
-    join(folder.path, 'rules.yaml'),
-    stringify(objects.find(({ kind }) => kind === 'PrometheusRule')!.spec),
-  );
-  writeFileSync(file, stringify({ rule_files: ['rules.yaml'], tests: [scenario] }));
-  const { code, stdout, stderr } = await tryRun(await ensurePromtool(), ['test', 'rules', file]);
+  const { code, stdout, stderr } = await testRules(objects, scenario);
   expect(code, stdout + stderr).toBe(0);
 });

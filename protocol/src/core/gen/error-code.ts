@@ -103,6 +103,7 @@ export type ErrorCode =
   | 'CatalogueNotAccepted'
   | 'CatalogueUnknown'
   | 'CertificateExpired'
+  | 'CertificateExpiring'
   | 'CertificateInvalid'
   | 'CertificateMissing'
   | 'ChainAway'
