@@ -83,7 +83,7 @@ podLabels: {}
 # Further annotations of every pod.
 # @schema {type: object, additionalProperties: {type: string}}
 podAnnotations: {}
-# Let the roles `view`, `edit` and `admin` read Tasks, where this chart installs their definition.
+# Let the roles `edit` and `admin` read Tasks, where this chart installs their definition.
 aggregateClusterRoles: true
 
 # Set to true on OpenShift. The pod then takes the user id of its namespace.

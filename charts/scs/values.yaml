@@ -43,7 +43,7 @@ podLabels: {}
 # Further annotations of every pod.
 # @schema {type: object, additionalProperties: {type: string}}
 podAnnotations: {}
-# Let the roles `view`, `edit` and `admin` read Vaults, Slices, Tasks, Challenges and the group's members. Let `edit` and `admin` also write Tasks and Challenges.
+# Let the roles `view`, `edit` and `admin` read Vaults, Slices and the group's members. Let `edit` and `admin` also read and write Tasks and Challenges.
 aggregateClusterRoles: true
 
 # Set to true on OpenShift. Pods then take the user ids of their namespace, and DNS is reached in namespace openshift-dns on port 5353.
@@ -55,6 +55,9 @@ publicDomain: ""
 # Gateways that serve publicDomain, as the parentRefs of a TLSRoute, such as `{name: edge, namespace: gateways}`. Empty: no TLSRoute is made.
 # @schema {type: array, maxItems: 8, items: {type: object, required: [name, namespace]}}
 gateways: []
+# Required with `gateways`, which also expose the API server. Say `members` once a firewall lets only their addresses reach the Gateway, or `everybody` to accept the risk. The chart can't enforce or check this.
+# @schema {enum: ["", members, everybody]}
+gatewayAdmits: ""
 
 proxy:
   # HTTP proxy through which masters reach chain nodes by HTTPS, and the masters of other clusters. Its port is opened in their NetworkPolicies.
@@ -154,7 +157,7 @@ masters:
     # Annotations of these Services, for your cloud's controller.
     # @schema {type: object, additionalProperties: {type: string}}
     annotations: {}
-    # Who may connect, as a list of CIDRs. Empty: everybody.
+    # Who may connect, as a list of CIDRs: the enterprises, and any other operators. Required with `enabled`. `0.0.0.0/0` admits everybody.
     # @schema {type: array, maxItems: 256, items: {type: string}}
     sourceRanges: []
   # Refuse to install without `masters.archive.bucket`, into which each master backs up every block. With false and no bucket, the group is lost with its masters' volumes. A simulation or a devnet needs no bucket.

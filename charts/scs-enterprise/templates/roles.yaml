@@ -46,5 +46,5 @@ subjects:
 {{- end }}
 {{- /* In the masters' cluster their chart has this role, and an enterprise may have no rights beyond its namespace. */}}
 {{- if not (regexMatch "\\.svc[.:]" (first .Values.masters)) }}
-{{- include "scs.viewerRole" (list . (print "scs-viewer-" .Release.Namespace) "vaults, slices") }}
+{{- include "scs.viewerRole" (list . (print "scs-viewer-" .Release.Namespace) "view" "vaults, slices") }}
 {{- end }}

@@ -5,5 +5,5 @@
 {{- $_ := merge $crd.metadata.labels ($.Values.commonLabels | default dict) }}
 {{- $_ := set $crd.metadata "annotations" $annotations }}
 {{ toYaml $crd }}
-{{- include "scs.viewerRole" (list . "scs-task-viewer" "tasks") }}
+{{- include "scs.viewerRole" (list . "scs-task-viewer" "edit" "tasks") }}
 {{- end }}

@@ -114,9 +114,9 @@ admin. Context: a list of the root and the built-in role.
 {{- if ne (toString (first .).Values.aggregateClusterRoles) "false" }}rbac.authorization.k8s.io/aggregate-to-{{ last . }}: "true"{{ end -}}
 {{- end -}}
 
-{{/* Lets the roles view, edit and admin read resources. Context: a list of the root, the ClusterRole's name and the resources. */}}
+{{/* Lets a built-in role read resources. Context: a list of the root, the ClusterRole's name, the built-in role and the resources. */}}
 {{- define "scs.viewerRole" -}}
-{{- $labels := include "scs.aggregationLabel" (list (first .) "view") | fromYaml }}
+{{- $labels := include "scs.aggregationLabel" (list (first .) (index . 2)) | fromYaml }}
 {{- if $labels }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

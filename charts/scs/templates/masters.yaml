@@ -32,9 +32,10 @@ metadata:
   {{- include "scs.metadata" (dict "root" $root "annotations" $balancers.annotations) | nindent 2 }}
 spec:
   type: LoadBalancer
-  {{- with $balancers.sourceRanges }}
-  loadBalancerSourceRanges: {{ toJson . }}
+  {{- if not $balancers.sourceRanges }}
+  {{- fail "masters.loadBalancers.sourceRanges is required, because a stranger who reaches a master can fill its memory with connections. List the networks of the enterprises and of any other operators, such as [203.0.113.0/28]. To admit everybody, give [0.0.0.0/0] (docs/operate/clusters.md)" }}
   {{- end }}
+  loadBalancerSourceRanges: {{ toJson $balancers.sourceRanges }}
   selector: { app.kubernetes.io/name: scs-master, app.kubernetes.io/instance: {{ $name }} }
   # A master that decides nothing still serves its log, which a replacement needs.
   publishNotReadyAddresses: true

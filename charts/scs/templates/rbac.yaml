@@ -171,4 +171,15 @@ subjects:
   - { kind: ServiceAccount, name: scs-master-{{ $i }}, namespace: {{ $root.Release.Namespace }} }
   {{- end }}
 {{- end }}
-{{- include "scs.viewerRole" (list . "scs-viewer" "vaults, slices, tasks, challenges") }}
+---
+# A Task has its statement, so the role view gets no Tasks. Bind this in a submitter's namespace to those who may read them.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: scs-task-reader
+  {{- include "scs.metadata" . | nindent 2 }}
+rules:
+  - apiGroups: [scp.symphony.foundation]
+    resources: [tasks, challenges]
+    verbs: [get, list, watch]
+{{- include "scs.viewerRole" (list . "scs-viewer" "view" "vaults, slices") }}

@@ -1,5 +1,8 @@
 {{- if .Values.gateways }}
 {{- $domain := required "gateways needs publicDomain, under which the routes name the masters" .Values.publicDomain }}
+{{- if not .Values.gatewayAdmits }}
+{{- fail "a Gateway exposes this cluster's API server and the masters, whose memory a stranger can fill with connections. A TLSRoute can't limit addresses. Let only the members' addresses reach the Gateway, and set gatewayAdmits=members. To accept the risk, set gatewayAdmits=everybody (docs/operate/clusters.md)" }}
+{{- end }}
 {{- /* TLSRoute has v1 from Gateway API 1.5 on. */}}
 {{- $offered := .Capabilities.APIVersions }}
 {{- $isOld := and ($offered.Has "gateway.networking.k8s.io/v1alpha2/TLSRoute") (not ($offered.Has "gateway.networking.k8s.io/v1/TLSRoute")) }}

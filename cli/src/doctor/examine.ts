@@ -20,6 +20,7 @@ import type { Invocation } from '../shell/command.ts';
 import { backupStanding } from '../vault/backup-standing.ts';
 import { attempt } from './attempt.ts';
 import { shareFindings, SharingSpec } from './budget-shares.ts';
+import { clusterViewerFindings } from './cluster-viewers.ts';
 import { contractFindings, ownContractFindings, withoutRepeats } from './contracts.ts';
 import { contractsOf } from '../masters/contracts.ts';
 import { lastComparison } from '../money/code-comparison.ts';
@@ -28,7 +29,7 @@ import { journalDiskFindings } from './journal-disk.ts';
 import { NOT_COMPLETED, olderRunFindings } from './older-runs.ts';
 import { sharedNamespaceFindings } from './shared-namespaces.ts';
 import { storageFindings, StorageSpec } from './vault-storage.ts';
-import { timeOf, workloadFindings, type Installed, type Workloads } from './workloads.ts';
+import { certificateFindings, timeOf, workloadFindings, type Installed, type Workloads } from './workloads.ts';
 
 /** The namespace under examination, with the clients that read it. */
 interface Target {
@@ -105,7 +106,7 @@ const masterFindings = async (
   return [...groupStanding(metrics), ...settlementAlarms(metrics), ...contractFindings(contractsOf(metrics), own)];
 };
 
-/** The role "view" of one namespace does not show the submitters' Tasks. */
+/** The role "view" does not show the submitters' Tasks. */
 const taskFindings = async ({ config, callApi }: Target): Promise<readonly HealthStatus[]> => {
   const tasks = { group: GROUP, version: VERSION, plural: 'tasks', fieldSelector: NOT_COMPLETED };
   const list = (): Promise<unknown> => config.makeApiClient(CustomObjectsApi).listClusterCustomObject(tasks);
@@ -151,13 +152,14 @@ export const examine = async (
 
   const genesis = installedGenesis(target);
   const ofGenesis = await attempt('genesis', () => genesisFindings(invocation, genesis));
-  const findings = [...ofGenesis, ...workloadFindings(workloads, installed)];
+  const findings = [...ofGenesis, ...workloadFindings(workloads, installed), ...certificateFindings(workloads)];
   if (installed.masters.length > 0) {
     findings.push(...(await loadBalancerFindings(invocation, namespace)));
     const isAnyRunning = workloads.pods.some(({ status }) => status?.phase === 'Running');
     if (isAnyRunning) findings.push(...(await attempt('masters', () => masterFindings(target, genesis))));
     findings.push(...(await attempt('open runs', () => taskFindings(target), 'waiting')));
     findings.push(...(await attempt('namespaces', () => sharedNamespaceFindings(invocation), 'waiting')));
+    findings.push(...(await attempt('viewers', () => clusterViewerFindings(invocation), 'waiting')));
   }
   if (installed.agent) findings.push(...(await attempt('Vaults', () => vaultFindings(target, workloads, genesis))));
   return withoutRepeats(findings);

@@ -7,6 +7,7 @@ import { SEATS } from '../founding/group-file.ts';
 import { addressesOf } from '../masters/endpoints.ts';
 import {
   addressOfBalancer,
+  admittedRangesOf,
   balancersAmong,
   declaredAddressesOf,
   mastersServices,
@@ -48,6 +49,11 @@ const waitForBalancers = async (invocation: Invocation): Promise<readonly string
 export const mastersOf = async (invocation: Invocation<'masters'>): Promise<readonly string[]> => {
   if (invocation.text('masters')) return addressesOf(invocation);
   const services = await servicesOf(invocation);
+  const admitted = admittedRangesOf(services);
+  if (admitted.length > 0)
+    invocation.err(
+      `The masters' load balancers admit only ${admitted.join(', ')}. If this enterprise connects from elsewhere, add its network to masters.loadBalancers.sourceRanges.`,
+    );
   const declared = declaredAddressesOf(services);
   if (declared) return declared;
   const domain = publicDomainOf(services);

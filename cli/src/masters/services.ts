@@ -27,6 +27,12 @@ export const declaredAddressesOf = (services: readonly V1Service[]): string[] | 
 export const balancersAmong = (services: readonly V1Service[]): V1Service[] =>
   services.filter(({ metadata }) => metadata?.name?.endsWith('-public'));
 
+/** Returns the networks that the masters' load balancers admit, or none if they admit everybody. */
+export const admittedRangesOf = (services: readonly V1Service[]): readonly string[] => {
+  const ranges = balancersAmong(services)[0]?.spec?.loadBalancerSourceRanges ?? [];
+  return ranges.some((range) => range.endsWith('/0')) ? [] : ranges;
+};
+
 /** Returns `host:port`, or undefined while the Service has no load balancer. */
 export const addressOfBalancer = ({ spec, status }: V1Service): string | undefined => {
   const [ingress] = status?.loadBalancer?.ingress ?? [];

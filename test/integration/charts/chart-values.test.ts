@@ -35,6 +35,18 @@ test.each<[string, Chart, ChartOptions, string]>([
   ['no genesis', 'scs', { genesis: null, set: scs }, 'genesis is required: --set-file genesis=genesis.bin'],
   ['a file that is none', 'scs', { genesis: 'hello', set: scs }, 'genesis is not a genesis file'],
   ['a Gateway without names', 'scs', { set: [...scs, ...gateway] }, 'gateways needs publicDomain'],
+  [
+    'a Gateway that may admit anybody',
+    'scs',
+    { set: [...scs, ...gateway, 'publicDomain=study.example'] },
+    'set gatewayAdmits=members',
+  ],
+  [
+    'load balancers that admit anybody',
+    'scs',
+    { set: [...scs, 'masters.loadBalancers.enabled=true'] },
+    'masters.loadBalancers.sourceRanges is required',
+  ],
   ['a password without a proxy', 'scs', { set: [...scs, 'proxy.urlSecret=proxy'] }, 'needs proxy.url too'],
   [
     'a password without a proxy',
@@ -275,7 +287,8 @@ test('load balancers expose the public port of each master, and no other', async
 });
 
 test("a Gateway gets a route for each name, in its Service's namespace", async () => {
-  const objects = await helm.template('scs', { set: [...scs, ...gateway, 'publicDomain=study.example'] });
+  const set = [...scs, ...gateway, 'publicDomain=study.example', 'gatewayAdmits=members'];
+  const objects = await helm.template('scs', { set });
   const route = (namespace: string, name: string, port: number, ...hostnames: string[]) => ({
     metadata: { namespace },
     spec: {
@@ -470,7 +483,8 @@ test.each<[string, Chart, string]>([
   ['examples/clouds/eks/scs-enterprise.yaml', 'scs-enterprise', '172.20.0.10/32'],
   ['examples/clouds/gke/scs-enterprise.yaml', 'scs-enterprise', 'SCS_ANY_NODE'],
 ])('%s reaches the objects of %s', async (values, chart, word) => {
-  const set = chart === 'scs' ? [...scs, 'masters.loadBalancers.enabled=true'] : ['simulation=true'];
+  const balancers = ['masters.loadBalancers.enabled=true', 'masters.loadBalancers.sourceRanges={0.0.0.0/0}'];
+  const set = chart === 'scs' ? [...scs, ...balancers] : ['simulation=true'];
   expect(JSON.stringify(await helm.template(chart, { values, set }))).toContain(word);
 });
 

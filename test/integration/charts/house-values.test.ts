@@ -38,6 +38,7 @@ beforeAll(async () => {
         'scs',
         OPTIONAL,
         'devnet.enabled=true,submitterNamespaces={retail},masters.loadBalancers.enabled=true',
+        'masters.loadBalancers.sourceRanges={192.0.2.0/24}',
         ...limits('masters', 'devnet', 'rollout', 'doctor'),
       ),
     ),
@@ -124,11 +125,24 @@ test('a rule that keeps the masters apart leaves their rollout a node', () => {
 });
 
 test("each cluster gets a role that lets view read, also without the masters' chart", () => {
-  for (const name of ['scs-viewer', 'scs-viewer-alder', 'scs-task-viewer'])
+  for (const name of ['scs-viewer', 'scs-viewer-alder'])
     expect(theOne(objects, 'ClusterRole', name)).toMatchObject({
       metadata: { labels: { 'rbac.authorization.k8s.io/aggregate-to-view': 'true' } },
       rules: [{ verbs: ['get', 'list', 'watch'] }],
     });
+});
+
+test('edit reads Tasks, and view reads none', () => {
+  const readingTasks = (role: string): string[] =>
+    objects
+      .filter(({ metadata }) => metadata.labels?.[`rbac.authorization.k8s.io/aggregate-to-${role}`])
+      .filter((clusterRole) => /"(tasks|challenges)"/.test(JSON.stringify(clusterRole)))
+      .map(({ metadata }) => metadata.name);
+  expect(readingTasks('view')).toEqual([]);
+  expect(readingTasks('edit').toSorted()).toEqual(['scs-submitter', 'scs-task-viewer']);
+  expect(theOne(objects, 'ClusterRole', 'scs-task-reader')).toMatchObject({
+    rules: [{ resources: ['tasks', 'challenges'], verbs: ['get', 'list', 'watch'] }],
+  });
 });
 
 test.each([

@@ -16,7 +16,7 @@ const ADDRESSES = 'masters.addresses={a.example:7001,b.example:7002,c.example:70
 const OPTIONAL = [
   'alerts.enabled=true',
   'tolerations[0].key=scs',
-  'publicDomain=b.example,gateways[0].name=edge,gateways[0].namespace=edge',
+  'publicDomain=b.example,gateways[0].name=edge,gateways[0].namespace=edge,gatewayAdmits=members',
   'networkPolicy.metricsFrom[0].ipBlock.cidr=192.0.2.0/24',
 ];
 

@@ -233,10 +233,14 @@ test("a front end's certificate and its refusal of the token each get their advi
 });
 
 test('load balancers that share an address have a port each, as on k3s', async () => {
-  await installMasters('masters.loadBalancers.enabled=true', 'masters.loadBalancers.ports={7444,7445,7446}');
+  await installMasters(
+    'masters.loadBalancers.enabled=true',
+    'masters.loadBalancers.sourceRanges={192.0.2.0/24}',
+    'masters.loadBalancers.ports={7444,7445,7446}',
+  );
   const status = JSON.stringify({ status: { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } } });
   for (const seat of [0, 1, 2])
     await kubectl('patch', `service/scs-master-${seat}-public`, '-n', 'scs', '--subresource=status', '-p', status);
-  await invite('pine');
+  expect((await invite('pine')).err).toContain('admit only 192.0.2.0/24');
   expect(invitationOf('pine').masters).toEqual(['192.0.2.1:7444', '192.0.2.1:7445', '192.0.2.1:7446']);
 });

@@ -38,7 +38,7 @@ const found = async (operator: Party): Promise<string> => {
 skopeo copy --all --preserve-digests oci-archive:images/scs-devnet.tar docker://$REGISTRY/scs-devnet
 kubectl symphony group new -f group.yaml --registry $REGISTRY
 kubectl apply --server-side -f demo/secrets.yaml -f demo/enterprises/alder/secrets.yaml
-helm install scs scs-${version}.tgz -n scs -f demo/values.yaml
+helm install scs scs-${version}.tgz -n scs -f demo/values.yaml --set 'masters.loadBalancers.sourceRanges={0.0.0.0/0}'
 kubectl symphony group publish
 helm install scs-enterprise scs-enterprise-${version}.tgz -n alder -f demo/enterprises/alder/values.yaml --set slices.anyNode=true
 kubectl -n scs expose service scs-devnet --name chain --labels trial=true --type LoadBalancer --port 8080

@@ -65,7 +65,7 @@ const found = async ({ north, south, mill, bakery }: Parties, internet: Internet
   for (const operator of [north, south]) {
     await operator.run(`tar -xzf scs-kit-${version}.tar.gz`);
     await denyByDefault(operator, 'scs');
-    writeYaml(operator, 'site.yaml', {});
+    writeYaml(operator, 'site.yaml', { masters: { loadBalancers: { sourceRanges: ['0.0.0.0/0'] } } });
   }
   const operators = [north, north, south] as const;
   await installSeats(operators, groupOf(await Promise.all([mill, bakery].map(newAnalystAddress))));

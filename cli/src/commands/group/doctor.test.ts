@@ -24,6 +24,7 @@ const doctor = async (
   events: readonly object[] = [],
   metrics = '',
   services: readonly object[] = [],
+  bindings: readonly object[] = [],
 ) => {
   const bodies: Readonly<Record<string, object | string>> = {
     serviceaccounts: { items: [0, 1, 2].map((seat) => ({ metadata: { name: `scs-master-${seat}` } })) },
@@ -31,6 +32,7 @@ const doctor = async (
     persistentvolumeclaims: { items: [{ metadata: { name: 'data-scs-master-0-0' }, status: { phase: 'Bound' } }] },
     services: { items: services },
     events: { items: events },
+    clusterrolebindings: { items: bindings },
     apis: { groups: [] },
     'scs-genesis': { data: { 'genesis.bin': genesis } },
     metrics: `scs_log_height 12\n${metrics}\n${links()}`,
@@ -85,6 +87,42 @@ test("the masters' own alarms are shown", async () => {
   expect((await doctor(aMaster(2), [], 'scs_settlement_stuck 1\n')).out).toMatch(
     /^wrong +Master 0 .*\(SettlementStuck\)$/m,
   );
+});
+
+test("a master's certificate fails the check in its last 90 days", async () => {
+  const withDaysLeft = (days: number) =>
+    doctor(aMaster(2), [], `scs_tls_certificate_remaining_seconds ${days * 86_400}\n`);
+  expect((await withDaysLeft(89)).out).toMatch(/^wrong +Master 0 .*\(CertificateExpiring\)$/m);
+  expect((await withDaysLeft(91)).code).toBe(0);
+});
+
+test("an agent's warning of its certificate is shown, until its pod is replaced", async () => {
+  const warning = (name: string) => ({
+    reason: 'CertificateExpiring',
+    involvedObject: { name },
+    message: 'It expires.',
+  });
+  expect((await doctor(aMaster(2), [warning('scs-master-2-0')])).out).toMatch(/^wrong +certificate +It expires/m);
+  expect((await doctor(aMaster(2), [warning('a-former-pod')])).code).toBe(0);
+});
+
+test('a cluster-wide view is named, because it reads the proofs of all results', async () => {
+  const binding = (role: string, name: string) => ({
+    metadata: { name },
+    roleRef: { name: role },
+    subjects: [{ kind: 'Group', name: 'all' }],
+  });
+  const { code, out } = await doctor(
+    aMaster(2),
+    [],
+    '',
+    [],
+    [binding('view', 'staff'), binding('scs-applicant', 'guests')],
+  );
+  expect([code, out.match(/^.*clusterrolebinding\/.*$/gm)]).toEqual([
+    0,
+    [expect.stringMatching(/^note +clusterrolebinding\/staff +It lets Group all read/)],
+  ]);
 });
 
 test('a backup that does not reach its bucket fails the check', async () => {

@@ -199,6 +199,8 @@ const printNextSteps = ({ out }: Invocation, folder: GroupFolder, group: GroupFi
     );
   if (group.profile !== 'simulation' && group.chain?.network !== 'devnet')
     out("Helm also needs masters.archive.bucket for the masters' backup: see docs/operate/backups.md.");
+  if (group.loadBalancers)
+    out('Helm also needs masters.loadBalancers.sourceRanges, to say who may connect: see docs/operate/clusters.md.');
   out(`Keep a copy of ${folder.at('keys')} offline. Then install the masters, with another -f for any values of your own:
   kubectl apply --server-side -f ${shellWord(folder.at('secrets.yaml'))}
   helm upgrade --install scs scs-${VERSION}.tgz -n ${SYSTEM_NAMESPACE} -f ${shellWord(folder.at('values.yaml'))}
