@@ -88,6 +88,7 @@ const usersOfLegacy = [
   'packages/statistics/src/fit/statistics.ts',
   'protocol/src/log/commands.ts',
   'protocol/src/log/state.ts',
+  'protocol/src/plan/encoding.ts',
   'protocol/src/plan/index.ts',
   'protocol/src/plan/models/scoring.ts',
   'protocol/src/plan/models/training.ts',

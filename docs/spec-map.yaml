@@ -436,7 +436,7 @@ S6:
   code:
     - protocol/src/rules/spec-query/query-plan.ts#resolveQuery
     - protocol/src/rules/governance/catalogue-versions.ts#catalogueOf
-    - protocol/src/plan/plan.ts#planDigest
+    - protocol/src/plan/encoding.ts#planDigest
     - protocol/src/rules/resolution/sql-plan.ts#resolveSql
   test:
     - protocol/src/rules/resolution/derivation.test.ts
@@ -994,7 +994,7 @@ J5:
     Each Vault of a join adds a whole portion of noise. Every eligible subject pays and earns, matched or
     not, so no price, refusal or dividend tells who or how many matched.
   code:
-    - protocol/src/plan/join.ts#planOfVault
+    - protocol/src/plan/plan.ts#planOfVault
     - protocol/src/sql/mechanism.ts#replacementFactor
     - enclave-sidecar/src/join/join-sides.ts#joinSides
     - vault/src/store/tasks/attempts.ts#eligibleFor

@@ -1,15 +1,25 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { countEpsilon, epsilonShare, type Plan, type PlanCompute, type PlanProgram } from '@scs/protocol/plan';
+import {
+  countEpsilon,
+  epsilonShare,
+  measuresOf,
+  type Plan,
+  type PlanCompute,
+  type PlanProgram,
+  type PlanWhere,
+  type QueryPlan,
+} from '@scs/protocol/plan';
 import { commitTo, encodeTaskResult, verifyResultOpening, withOpening } from '@scs/protocol/task';
 import { MAX_SQL_OUTPUT_VALUES, unitsOf } from '@scs/protocol/sql';
+import { somePlanTerms } from '@scs/protocol/testing/plans.ts';
 import { column, planOf, scan, sum } from '@scs/protocol/testing/sql/sql.ts';
 import { combine, sumOutputs } from './combine.ts';
 
-const plan = (minimumResultCardinality: number, overlapBound: number, cells = 1): Plan => ({
+const plan = (minimumResultCardinality: number, overlapBound: number, cells = 1): QueryPlan => ({
   domain: 'retail.purchase',
   usage: 'marketing',
-  count: 'subjects',
+  kind: 'query',
   where: [],
   group: {
     column: 'household.age',
@@ -82,11 +92,11 @@ test('B7, S5: measures are added over the Vaults, quantiles read off the sum; a 
   ];
   const result = combine('ab', measured, sumOutputs(outputs), outputs.length);
   expect(result.cells).toEqual([{ label: 'c0', count: 16n, values: [610n, 50n] }, { label: 'c1' }]);
-  expect(result.measures).toEqual(measured.measures);
+  expect(result.measures).toEqual(measuresOf(measured));
 });
 
-const tea: Plan['where'] = [[{ op: 'in', column: 'shelf', values: ['tea'] }]];
-const features = (where: Plan['where'], ...bounds: number[]): PlanProgram => ({
+const tea: PlanWhere = [[{ op: 'in', column: 'shelf', values: ['tea'] }]];
+const features = (where: PlanWhere, ...bounds: number[]): PlanProgram => ({
   kind: 'features',
   features: bounds.map((most) => ({ name: 'tea', kind: 'count', where, most, scale: 'linear' })),
 });
@@ -100,8 +110,11 @@ const module: PlanProgram = {
   mostRecords: 1,
 };
 /** The threshold is 60. */
+const TERMS = somePlanTerms({ minimumResultCardinality: 20, overlapBound: 3 });
 const vectorPlan = (program: PlanProgram, length: number, bound: number, more: Partial<PlanCompute> = {}): Plan => ({
-  ...plan(20, 3),
+  ...TERMS,
+  kind: 'compute',
+  where: [],
   compute: { program, output: { kind: 'vector', length, bound, microRho: 1n }, ...more },
 });
 
@@ -139,15 +152,21 @@ test('M3, B4: a vector with suppressed numbers opens, and its sealed size does n
 });
 
 test('B7: the result of a best part says that its count has half of epsilon', () => {
-  const best: Plan = { ...plan(20, 3), compute: { program: module, output: { kind: 'audience', bestPerMillion: 1 } } };
+  const best: Plan = {
+    ...TERMS,
+    kind: 'compute',
+    where: [],
+    compute: { program: module, output: { kind: 'audience', bestPerMillion: 1 } },
+  };
   expect([epsilonShare(combine('ab', best, [200n], 3)), countEpsilon(best)]).toEqual([250_000n, 250_000n]);
 });
 
 test('S5, M3, M5: a report hides its small cells, proves the others, and has one size that a master takes', () => {
   const cells = Array.from({ length: MAX_SQL_OUTPUT_VALUES / 2 }, (_, i) => String(i));
   const sums = [sum({ fn: 'sum', value: column('spend') })];
-  const report = {
-    ...plan(20, 3),
+  const report: Plan = {
+    ...TERMS,
+    kind: 'report',
     sql: { ...planOf([scan('spend')], [{ value: column('spend'), cells }], sums), sources: [] },
   };
   const person = unitsOf('1').bound;

@@ -4,6 +4,9 @@
  * if it has too few subjects. All functions are pure.
  */
 import {
+  cellLabels,
+  cellsPerSubjectOf,
+  computeOf,
   hasThreshold,
   outputParts,
   reportLayoutOf,
@@ -50,7 +53,7 @@ const measureValue = (sums: readonly bigint[], cell: number, { measure, offset, 
  * minimum number of subjects, each contributing the maximum (S5; docs/design/models.md, "Selecting the top scores").
  */
 const isElementSuppressed = (plan: Plan, vector: PlanVector, index: number, sum: bigint): boolean => {
-  const { program } = plan.compute!;
+  const { program } = computeOf(plan)!;
   const feature = program.kind === 'features' ? program.features[index] : undefined;
   // A feature without a condition covers all participants, and the caller has tested their count.
   if (feature?.where.length === 0 && feature.kind !== 'column') return false;
@@ -69,7 +72,7 @@ const suppressVector = (plan: Plan, vector: PlanVector, sums: readonly bigint[])
   if (isSuppressed(sums[0]!, plan)) return vector;
   const elements = sums.slice(1);
   // A round of training sums over all its subjects, and the command `verify` needs every element.
-  if (plan.compute!.round) return { ...vector, values: elements };
+  if (computeOf(plan)!.round) return { ...vector, values: elements };
   const values = elements.map((sum, index) => (isElementSuppressed(plan, vector, index, sum) ? null : sum));
   return values.every((value) => value === null) ? vector : { ...vector, values };
 };
@@ -77,7 +80,7 @@ const suppressVector = (plan: Plan, vector: PlanVector, sums: readonly bigint[])
 /** Returns each cell's count and measures. A suppressed cell has only its label. */
 const resultCells = (plan: Plan, sums: readonly bigint[]): TaskResult['cells'] => {
   const measures = outputParts(plan).filter(({ measure }) => measure);
-  return plan.group.cells.map(({ label }, cell): TaskResult['cells'][number] => {
+  return cellLabels(plan).map((label, cell): TaskResult['cells'][number] => {
     const count = sums[cell]!;
     if (isSuppressed(count, plan)) return { label };
     if (measures.length === 0) return { label, count };
@@ -87,11 +90,11 @@ const resultCells = (plan: Plan, sums: readonly bigint[]): TaskResult['cells'] =
 
 /** Builds the result from `sums`, the added outputs of `vaults` Vaults. */
 export const combine = (envelope: string, plan: Plan, sums: readonly bigint[], vaults: number): TaskResult => {
-  const terms = { vaults, epsilon: plan.epsilon, cellsPerSubject: plan.cellsPerSubject };
+  const terms = { vaults, epsilon: plan.epsilon, cellsPerSubject: cellsPerSubjectOf(plan) };
   const report = reportLayoutOf(plan);
   if (report) {
     const numbers = suppressCells(report, sums, minShownCount(plan));
-    return { envelope, cells: plan.group.cells.map(({ label }) => ({ label })), ...terms, numbers };
+    return { envelope, cells: cellLabels(plan).map((label) => ({ label })), ...terms, numbers };
   }
   const vector = vectorOf(plan);
   return {
@@ -100,6 +103,6 @@ export const combine = (envelope: string, plan: Plan, sums: readonly bigint[], v
     ...terms,
     ...(vector && { vector: suppressVector(plan, vector, sums) }),
     ...(hasThreshold(plan) && { threshold: true }),
-    ...(plan.measures && { measures: plan.measures }),
+    ...(plan.kind === 'query' && plan.measures && { measures: plan.measures }),
   };
 };

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { encodeCanonical, fromHex, hex, type Digest } from '@scs/protocol/core';
-import { noiseOutput } from '@scs/protocol/plan';
+import { cellsPerSubjectOf, measuresOf, noiseOutput } from '@scs/protocol/plan';
 import {
   consentCommitment,
   decodeTaskResult,
@@ -23,6 +23,7 @@ import { MAX_SQL_OUTPUT_VALUES, readAnswers, unitsOf } from '@scs/protocol/sql';
 import { column, planOf, scan, sum as sumOf } from '@scs/protocol/testing/sql/sql.ts';
 import { open, packSealed, seal, unpackSealed } from '@scs/proto';
 import { attestTdx } from '@scs/protocol/testing/enclaves/tdx.ts';
+import { ofKind } from '@scs/protocol/testing/plans.ts';
 import { simulatedTee } from './attestation/tee.ts';
 import { TestGroup } from './testing/group.ts';
 import { alder, birch, cedar, cellsOf, released, startSlices, withoutMasks } from './testing/three-slices.ts';
@@ -36,7 +37,7 @@ const resultOf = async (group: TestGroup): Promise<TaskResult> => {
 };
 /** Returns the expected sum, with the noise that each Vault's seed gives. */
 const expectedSums = (group: TestGroup, vaults: readonly string[] = vaultNames): bigint[] => {
-  const { epsilon, cellsPerSubject } = group.world.task(group.uid).plan!;
+  const { epsilon, cellsPerSubject } = ofKind('query', group.world.task(group.uid).plan);
   const outputs = vaults.map((v) =>
     noiseCells(fromHex(group.vaults.get(v)!.noiseSeed), cellsOf[v]!, cellsPerSubject, epsilon),
   );
@@ -65,7 +66,7 @@ describe('a query, enclave by enclave', () => {
       envelope: record.envelope,
       vaults: 3,
       epsilon: 500_000n,
-      cellsPerSubject: record.plan!.cellsPerSubject,
+      cellsPerSubject: cellsPerSubjectOf(record.plan!),
     });
   });
 
@@ -110,7 +111,7 @@ describe('a query, enclave by enclave', () => {
     expect([...group.vaults.values()].map((vault) => vault.stored!.output.cells)).toEqual(outputs);
     const sum = (place: number): bigint => outputs.reduce((all, cells) => all + cells[place]!, 0n);
     const result = await resultOf(group);
-    expect(result).toMatchObject({ measures: plan!.measures });
+    expect(result).toMatchObject({ measures: measuresOf(plan) });
     expect(result.cells[0]).toEqual({ label: 'under_45', count: sum(0), values: [sum(3), 2_500n] });
     expect(result.cells[2]).toEqual({ label: 'unknown' });
   });

@@ -4,7 +4,7 @@
  */
 import type { CertifiedLeaf } from '@scs/protocol/core';
 import { decodeRecord, taskOfLeaf, type TaskReading } from '@scs/protocol/log';
-import type { Plan } from '@scs/protocol/plan';
+import { computeOf, type Plan } from '@scs/protocol/plan';
 import { moduleBytes, moduleDigest } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
 import type { MastersPort } from '@scs/proto';
@@ -65,8 +65,8 @@ export const withPartsOf = async <T extends TaskRecord>(
  * Asks the masters until one returns exactly the code that the actor signed (N5). The result is
  * empty if the plan names no module or if the signal aborts.
  */
-export const fetchModule = async (session: LeafReader, { compute }: Plan): Promise<Uint8Array> => {
-  const program = compute?.program;
+export const fetchModule = async (session: LeafReader, plan: Plan): Promise<Uint8Array> => {
+  const program = computeOf(plan)?.program;
   if (program?.kind !== 'module') return new Uint8Array();
   const matchingCode = (value: string): Uint8Array | undefined => {
     const bytes = moduleBytes(decodeRecord('module', value).code);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { range } from '@scs/protocol/plan';
+import { computeOf, range } from '@scs/protocol/plan';
 import { sealedModelDigest } from '@scs/protocol/task';
 import { digestOf } from '@scs/protocol/testing/keys.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
@@ -33,7 +33,7 @@ test('I2, H3: a slice starts from the model that its plan names, although the ce
   world.state = world.state.put('model', parent, model);
   const plan = {
     ...first!,
-    compute: { ...first!.compute!, round: { index: 1, parameters: sealedModelDigest(model) } },
+    compute: { ...computeOf(first)!, round: { index: 1, parameters: sealedModelDigest(model) } },
   };
   const run = async (session: EnclaveSession) => {
     await session.view.until(() => true, session.signal);
@@ -57,7 +57,7 @@ test.each<[string, (real: number[]) => number[]]>([
   const state = { rounds: 1, parameters, memory: [], subjects: { all: 900 }, findings: [] };
   const modelKey = digestOf('key');
   const model = sealModel(state, round, new Map([[alder, modelKey]]));
-  const compute = { ...first.plan!.compute!, round: { index: 1, parameters: sealedModelDigest(model) } };
+  const compute = { ...computeOf(first.plan)!, round: { index: 1, parameters: sealedModelDigest(model) } };
 
   await using group = await TestGroup.start();
   const { world, uid } = group;

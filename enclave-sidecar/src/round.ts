@@ -6,6 +6,7 @@
 import { decodeRecord } from '@scs/protocol/log';
 import {
   acceptsModel,
+  computeOf,
   isTrainable,
   noiseSharesOf,
   roundedSums,
@@ -32,8 +33,8 @@ import { openModel, sealModel, type ModelKeys } from './sealed-model.ts';
 import type { EnclaveSession } from './session.ts';
 
 /** Throws EnclaveFault PlanUnfit for a removed kind, which masters of a frozen version still dispatch. */
-const trainingToRun = ({ compute }: Plan): PlanTraining | undefined => {
-  const training = trainingOf(compute);
+const trainingToRun = (plan: Plan): PlanTraining | undefined => {
+  const training = trainingOf(computeOf(plan));
   if (!training || isTrainable(training)) return training;
   throw new EnclaveFault('PlanUnfit', 'This kind of training is removed.');
 };
@@ -42,15 +43,11 @@ const trainingToRun = ({ compute }: Plan): PlanTraining | undefined => {
  * Returns the model that the task starts from, or undefined if it has none or the session ends.
  * Throws EnclaveFault ModelUnfit.
  */
-const modelBefore = async (
-  session: EnclaveSession,
-  { compute }: Plan,
-  keys: ModelKeys,
-): Promise<ModelState | undefined> => {
+const modelBefore = async (session: EnclaveSession, plan: Plan, keys: ModelKeys): Promise<ModelState | undefined> => {
   const round = session.view.latest?.spec.round;
   // The digest comes from the plan, because the Vault has checked the plan. A replay with another
   // model would add the same noise, and so reveal the difference between two exact sums.
-  const modelDigest = compute?.round?.parameters;
+  const modelDigest = computeOf(plan)?.round?.parameters;
   if (modelDigest === undefined) return undefined;
   if (!round) throw new EnclaveFault('ModelUnfit', 'The plan starts from a model, and the task is no round.');
   // A master that lags still has the model of an earlier round.
@@ -77,7 +74,7 @@ export const parametersOf = async (
   session.signal.throwIfAborted();
   const parameters = model?.parameters ?? [];
   const training = trainingToRun(plan);
-  if (!training || acceptsModel(training, plan.compute?.round?.index ?? 0, parameters)) return parameters;
+  if (!training || acceptsModel(training, computeOf(plan)?.round?.index ?? 0, parameters)) return parameters;
   throw new EnclaveFault('ModelUnfit', 'The aggregator handed on a model that no round of this training can give.');
 };
 

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
-import type { Plan } from '@scs/protocol/plan';
+import type { Plan, QueryPlan } from '@scs/protocol/plan';
 import { runPlan } from './run-plan.ts';
 import { temporaryFolder, writeQuery } from './testing/parquet.ts';
 
@@ -11,10 +11,10 @@ afterAll(() => folder[Symbol.dispose]());
 let files = 0;
 const fresh = (): string => join(folder.path, `${files++}.parquet`);
 const limits = { memoryBytes: 256 * 1024 * 1024, threads: 2, timeoutMs: 30_000 };
-const plan = (changes: Partial<Plan> = {}): Plan => ({
+const plan = (changes: Partial<QueryPlan> = {}): QueryPlan => ({
   domain: 'retail.purchase',
   usage: 'marketing',
-  count: 'subjects',
+  kind: 'query',
   where: [[{ op: 'in', column: 'goods', values: ['coffee'] }]],
   group: { cells: [{ label: 'all' }] },
   audience: { expiresSeconds: 60 },
@@ -55,7 +55,7 @@ test('T1: as many as are counted', () =>
       fc.uniqueArray(fc.nat(20), { minLength: 1 }),
       fc.boolean(),
       async (buyers, others, eligible, measured) => {
-        const measures: NonNullable<Plan['measures']> = [{ kind: 'sum', column: 'cents', low: 0, high: 5 }];
+        const measures: NonNullable<QueryPlan['measures']> = [{ kind: 'sum', column: 'cents', low: 0, high: 5 }];
         const { bitmap, cells } = await run(plan(measured ? { measures } : {}), buyers, others, eligible);
         expect(members(bitmap, eligible)).toEqual(eligible.filter((s) => buyers.includes(s)).toSorted((a, b) => a - b));
         expect(BigInt(members(bitmap, eligible).length)).toBe(cells[0]);

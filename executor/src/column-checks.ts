@@ -7,6 +7,8 @@ import {
   type PlanInput,
   type PlanMeasure,
   type PlanPredicate,
+  type PlanWhere,
+  type QueryPlan,
 } from '@scs/protocol/plan';
 import { TABLE_COLUMN, type ColumnSource } from '@scs/protocol/sql';
 import { failed, type ExecutorOutcome } from './fault.ts';
@@ -67,7 +69,7 @@ const predicateFault = (predicate: PlanPredicate, columns: Columns): Fault => {
   return textFault(predicate.column, columns, predicate.op === 'hash' ? 'hashed' : 'compared');
 };
 
-const whereFault = (where: Plan['where'], columns: Columns): Fault =>
+const whereFault = (where: PlanWhere, columns: Columns): Fault =>
   firstFault(where.flat(), (predicate) => predicateFault(predicate, columns));
 
 const subjectFault = (columns: Columns): Fault => {
@@ -76,7 +78,7 @@ const subjectFault = (columns: Columns): Fault => {
   return failed('ColumnMissing', 'The snapshot has no column subject of text or integers.');
 };
 
-const groupFault = ({ column, cells }: Plan['group'], columns: Columns): Fault => {
+const groupFault = ({ column, cells }: QueryPlan['group'], columns: Columns): Fault => {
   if (column !== undefined) return textFault(column, columns, 'grouped');
   if (cells.length === 1 && cells[0]?.values === undefined) return undefined;
   return failed('PlanUnfit', 'Without a group column there is one cell.');
@@ -94,28 +96,44 @@ const sourceFault = ({ derivation }: ColumnSource, columns: Columns): Fault => {
   return derivation.unit === 'day' ? dateFault(column, columns) : measureFault({ column }, columns);
 };
 
-const identifierFault = ({ join }: Plan, columns: Columns): Fault =>
-  !join || columns.get(join.identifier) === 'UUID'
+const identifierFault = (identifier: string, columns: Columns): Fault =>
+  columns.get(identifier) === 'UUID'
     ? undefined
-    : failed('ColumnMissing', `The snapshot has no column ${join.identifier} with digests of identifiers.`);
+    : failed('ColumnMissing', `The snapshot has no column ${identifier} with digests of identifiers.`);
 
 const tablesFault = (plan: Plan, columns: Columns): Fault =>
   tablesRead(plan).length === 1 || columns.get(TABLE_COLUMN) === 'VARCHAR'
     ? undefined
     : failed('ColumnMissing', `The plan reads several tables, and the snapshot has no column ${TABLE_COLUMN}.`);
 
+const sqlFault = (plan: Plan, columns: Columns): Fault =>
+  tablesFault(plan, columns) ?? firstFault(sourcesRead(plan), (source) => sourceFault(source, columns));
+
+const queryFault = ({ group, measures = [], where }: QueryPlan, columns: Columns): Fault =>
+  groupFault(group, columns) ??
+  firstFault(measures, (measure) => measureFault(measure, columns)) ??
+  whereFault(where, columns);
+
+const jobFault = (plan: Plan, columns: Columns): Fault => {
+  switch (plan.kind) {
+    case 'report':
+    case 'rows':
+      return sqlFault(plan, columns);
+    case 'join':
+      return identifierFault(plan.join.identifier, columns) ?? sqlFault(plan, columns);
+    case 'compute':
+      return whereFault(plan.where, columns);
+    case 'query':
+      return queryFault(plan, columns);
+  }
+};
+
 /**
  * Returns undefined if the snapshot has the columns that the plan reads. The answer depends only on
  * types, never on anyone's values (B4).
  */
 export const planColumnsFault = (plan: Plan, columns: Columns): Fault =>
-  subjectFault(columns) ??
-  groupFault(plan.group, columns) ??
-  identifierFault(plan, columns) ??
-  tablesFault(plan, columns) ??
-  firstFault(sourcesRead(plan), (source) => sourceFault(source, columns)) ??
-  firstFault(plan.measures ?? [], (measure) => measureFault(measure, columns)) ??
-  whereFault(plan.where, columns);
+  subjectFault(columns) ?? jobFault(plan, columns);
 
 export const featureFault = ({ kind, column = '', where, until }: PlanFeature, columns: Columns): Fault => {
   const fault = whereFault(where, columns);

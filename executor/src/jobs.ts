@@ -8,11 +8,11 @@
  * is capped, and the program skips them.
  */
 import { partialShapes } from '@scs/proto';
-import { reportOf, tablesRead, type Plan } from '@scs/protocol/plan';
+import { tablesRead, type Plan, type ProgramPlan, type QueryPlan } from '@scs/protocol/plan';
 import {
   clippedCounts,
-  isJoin,
   outputSize,
+  PlanError,
   rowLayout,
   sidePlan,
   tablesIn,
@@ -145,7 +145,7 @@ const joinSideJob = (join: ResolvedJoin, domain: string): Job => {
   return { program, nsPerPerson: COPY_NS * doublesPerRow, collect };
 };
 
-const queryJob = (plan: Plan): Job => {
+const queryJob = (plan: QueryPlan): Job => {
   const program = new Program(tablesRead(plan));
   const totals = addQuery(program, plan, queryOperators(plan));
   const collect: Job['collect'] = (memory, { sizes }) => {
@@ -162,12 +162,24 @@ const queryJob = (plan: Plan): Job => {
   return { program, collect };
 };
 
+const programJob = (plan: ProgramPlan): Job => {
+  const { program } = plan.compute;
+  if (program.kind !== 'module') return builtInJob(plan, program);
+  if (plan.kind === 'rows') throw new PlanError('Malformed', 'a module takes records, and not the rows of SQL');
+  return moduleJob(plan, program);
+};
+
 /** Throws a PlanError if the plan is too large to be compiled. */
 export const jobOf = (plan: Plan): Job => {
-  const report = reportOf(plan);
-  if (report)
-    return isJoin(report) ? joinSideJob(report, plan.domain) : reportJob(report, { recordCap: plan.recordCap });
-  if (!plan.compute) return queryJob(plan);
-  const { program } = plan.compute;
-  return program.kind === 'module' ? moduleJob(plan, plan.compute, program) : builtInJob(plan, plan.compute, program);
+  switch (plan.kind) {
+    case 'report':
+      return reportJob(plan.sql, { recordCap: plan.recordCap });
+    case 'join':
+      return joinSideJob(plan.sql, plan.domain);
+    case 'query':
+      return queryJob(plan);
+    case 'rows':
+    case 'compute':
+      return programJob(plan);
+  }
 };

@@ -2,7 +2,14 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
-import { outputLength, outputParts, type Plan, type PlanMeasure } from '@scs/protocol/plan';
+import {
+  cellsPerSubjectOf,
+  outputLength,
+  outputParts,
+  type Plan,
+  type PlanMeasure,
+  type QueryPlan,
+} from '@scs/protocol/plan';
 import { scanSqlOf } from './testing/work-of.ts';
 import { runPlan } from './run-plan.ts';
 import { temporaryFolder, writeParquet, writeQuery, type Row } from './testing/parquet.ts';
@@ -24,14 +31,14 @@ const quantile = (grid: number[], column = CENTS): PlanMeasure => ({
   rank: { numerator: 1, denominator: 2 },
   grid,
 });
-const byAge: Plan['group'] = {
+const byAge: QueryPlan['group'] = {
   column: 'age',
   cells: [{ label: 'young', values: ['1', '2'] }, { label: 'old', values: ['3'] }, { label: 'rest' }],
 };
-const plan = (changes: Partial<Plan> = {}): Plan => ({
+const plan = (changes: Partial<QueryPlan> = {}): QueryPlan => ({
   domain: 'retail.purchase',
   usage: 'marketing',
-  count: 'subjects',
+  kind: 'query',
   where: [],
   group: { cells: [{ label: 'all' }] },
   cellsPerSubject: 1,
@@ -61,7 +68,7 @@ const row = (subject: string, age: string | undefined, cents: string | undefined
 });
 
 /** A plain interpreter of a plan: each subject's first k cells, with its totals there. */
-const naive = (p: Plan, rows: readonly Row[], eligible: readonly string[]): bigint[] => {
+const naive = (p: QueryPlan, rows: readonly Row[], eligible: readonly string[]): bigint[] => {
   const { column, cells } = p.group;
   const known = cells.flatMap((c) => c.values ?? []);
   const entered = new Map<string, Map<number, Row[]>>();
@@ -78,7 +85,7 @@ const naive = (p: Plan, rows: readonly Row[], eligible: readonly string[]): bigi
   }
   const numbers = Array.from({ length: outputLength(p) }, () => 0n);
   for (const own of entered.values())
-    for (const [cell, found] of [...own].toSorted(([a], [b]) => a - b).slice(0, p.cellsPerSubject))
+    for (const [cell, found] of [...own].toSorted(([a], [b]) => a - b).slice(0, cellsPerSubjectOf(p)))
       for (const { measure, offset, width } of outputParts(p)) {
         const total = measure ? found.reduce((all, r) => all + BigInt(r[measure.column] ?? '0'), 0n) : 0n;
         if (!measure) numbers[offset + cell]! += 1n;

@@ -16,7 +16,7 @@ const limits = { memoryBytes: 256 * 1024 * 1024, threads: 1, timeoutMs: 30_000 }
 const query: Plan = {
   domain: 'retail.purchase',
   usage: 'marketing',
-  count: 'subjects',
+  kind: 'query',
   where: [
     [
       { op: 'days', column: 'day', from: '2017-01-01', until: '2018-01-01' },

@@ -7,6 +7,7 @@ import {
   featuresOf,
   isScoringModel,
   isTrainable,
+  runsProgram,
   trainingOf,
   type Plan,
   type PlanCompute,
@@ -48,8 +49,8 @@ const hasValidModel = (compute: PlanCompute, parameters: readonly number[] = [])
 };
 
 const programFault = (execution: ExecutionContext): ExecutorOutcome<never> | undefined => {
+  if (!runsProgram(execution.plan)) return undefined;
   const { compute } = execution.plan;
-  if (!compute) return undefined;
   const training = trainingOf(compute);
   if (training && (!isTrainable(training) || compute.program.kind === 'module'))
     return failed('PlanUnfit', 'This kind of training is removed.');

@@ -5,6 +5,7 @@ import { afterAll, expect, test } from 'vitest';
 import { programMs, type Plan } from '@scs/protocol/plan';
 import type { Expression } from '@scs/protocol/sql';
 import { aModule } from '@scs/protocol/testing/modules.ts';
+import { aQueryPlan } from '@scs/protocol/testing/plans.ts';
 import { EMAIL, liftPlan, resolvedJoin } from '@scs/protocol/testing/sql/sql-join.ts';
 import {
   call,
@@ -81,10 +82,9 @@ const DAYS = aComputePlan({
   program: { kind: 'features', features: [aFeature('days', 9, { column: 'purchase.day' })] },
   output: { ...KEEPING, names: ['days'] },
 });
-const { compute: _, ...QUERY } = {
-  ...DAYS,
+const QUERY = aQueryPlan({
   where: [[{ op: 'range', column: 'purchase.cents', atLeast: 300 }]],
-} satisfies Plan;
+});
 
 test('B4: a long list is joined, because a search takes longer for the values at its end', () => {
   const values = Array.from({ length: 300 }, (_, i) => `value ${i}`);

@@ -24,8 +24,10 @@ const HASH_STEP = 2_048;
  * The padded time of a submitter's WebAssembly module. It is not scaled by the machine's speed,
  * because a module's limits already allow for slow machines.
  */
-const moduleMs = ({ compute }: Plan, { shareSubjects, bandSubjects = 0 }: PlanInputs): number =>
-  compute?.program.kind === 'module' ? programMs(compute.program, shareSubjects ?? bandSubjects) : 0;
+const moduleMs = (plan: Plan, { shareSubjects, bandSubjects = 0 }: PlanInputs): number =>
+  plan.kind === 'compute' && plan.compute.program.kind === 'module'
+    ? programMs(plan.compute.program, shareSubjects ?? bandSubjects)
+    : 0;
 
 /** An answer that is handed in by this fraction of the execution window is still in time. */
 const LAST_RELEASE_FRACTION = 3 / 4;

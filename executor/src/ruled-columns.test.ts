@@ -14,6 +14,7 @@ import { computing } from '@scs/protocol/testing/compute.ts';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { aJoin } from '@scs/protocol/testing/joins.ts';
 import { aModule } from '@scs/protocol/testing/modules.ts';
+import { ofKind } from '@scs/protocol/testing/plans.ts';
 import { Chance, generatedPlan } from '@scs/protocol/testing/sql/sql-generator.ts';
 import { attributionPlan, BRAND, joinCatalogue, liftPlan, overlapPlan } from '@scs/protocol/testing/sql/sql-join.ts';
 import { CATEGORIES, column, DOMAIN, planOf, scan, sum } from '@scs/protocol/testing/sql/sql.ts';
@@ -240,11 +241,11 @@ test.each([overlapPlan(), attributionPlan(), liftPlan()])(
   (plan) => {
     const found = resolved(aJoin(undefined, plan));
     if (!found.ok) throw new Error(found.rejection.code);
-    const { sql, join: joined } = found.value.plan;
-    const sources = sql && 'sides' in sql ? sql.sides.flatMap((side) => side.sources) : [];
+    const { sql, join: joined } = ofKind('join', found.value.plan);
+    const sources = sql.sides.flatMap((side) => side.sources);
     expectNarrowestRuleSuffices(found.value.reads);
     expect(new Set(found.value.reads.map(sourceOf))).toEqual(
-      new Set([joined?.identifier, ...sources.map(({ derivation }) => derivation.from)]),
+      new Set([joined.identifier, ...sources.map(({ derivation }) => derivation.from)]),
     );
   },
 );

@@ -4,7 +4,14 @@ import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { soak } from '@scs/protocol/testing/long-run.ts';
 import { hashGroup, semanticHashKey } from '@scs/protocol/catalogue';
-import { MAX_CELLS, type Plan, type PlanPredicate } from '@scs/protocol/plan';
+import {
+  cellsPerSubjectOf,
+  MAX_CELLS,
+  type Plan,
+  type PlanPredicate,
+  type PlanWhere,
+  type QueryPlan,
+} from '@scs/protocol/plan';
 import { scanSqlOf } from './testing/work-of.ts';
 import { isSafePath, StartedDatabase, type QueryLimits } from './locked-database.ts';
 import { PlanRunner, runPlan } from './run-plan.ts';
@@ -16,10 +23,10 @@ let files = 0;
 const fresh = (): string => join(folder.path, `${files++}.parquet`);
 const limits: QueryLimits = { memoryBytes: 256 * 1024 * 1024, threads: 2, timeoutMs: 30_000 };
 
-const plan = (changes: Partial<Plan> = {}): Plan => ({
+const plan = (changes: Partial<QueryPlan> = {}): QueryPlan => ({
   domain: 'retail.purchase',
   usage: 'marketing',
-  count: 'subjects',
+  kind: 'query',
   where: [],
   group: { cells: [{ label: 'all' }] },
   cellsPerSubject: 1,
@@ -56,7 +63,7 @@ const cells = async (...args: Parameters<typeof run>): Promise<readonly bigint[]
 };
 
 /** A plain interpreter of a plan. */
-const naive = (p: Plan, rows: readonly Row[], eligible: readonly string[]): bigint[] => {
+const naive = (p: QueryPlan, rows: readonly Row[], eligible: readonly string[]): bigint[] => {
   const holds = (r: Row, x: PlanPredicate): boolean => {
     const value = r[x.column];
     if (x.op === 'days') return value !== undefined && value >= x.from && value < x.until;
@@ -82,11 +89,11 @@ const naive = (p: Plan, rows: readonly Row[], eligible: readonly string[]): bigi
   }
   const counts = list.map(() => 0n);
   for (const set of entered.values())
-    for (const cell of [...set].toSorted((a, b) => a - b).slice(0, p.cellsPerSubject)) counts[cell]!++;
+    for (const cell of [...set].toSorted((a, b) => a - b).slice(0, cellsPerSubjectOf(p))) counts[cell]!++;
   return counts;
 };
 
-const byAge: Plan['group'] = {
+const byAge: QueryPlan['group'] = {
   column: AGE,
   cells: [
     { label: 'under_45', values: ['19-24', '25-34'] },
@@ -106,7 +113,7 @@ describe('counting', () => {
       row('e', '2026-01-31', 'COFFEE', undefined),
       row('f', '2026-01-05', 'COFFEE', '19-24'),
     ];
-    const where: Plan['where'] = [
+    const where: PlanWhere = [
       [{ op: 'in', column: COMMODITY, values: ['COFFEE'] }],
       [{ op: 'days', column: DAY, from: '2026-01-01', until: '2026-02-01' }],
     ];
@@ -132,7 +139,7 @@ describe('counting', () => {
   });
 
   test('S8, B7: the first k of as many cells as a plan may have', async () => {
-    const group: Plan['group'] = {
+    const group: QueryPlan['group'] = {
       column: AGE,
       cells: [
         ...Array.from({ length: MAX_CELLS - 1 }, (_, i) => ({ label: `c${i}`, values: [`${i}`] })),
@@ -171,10 +178,10 @@ describe('counting', () => {
       in: fc.uniqueArray(fc.integer({ min: 0, max: 3 }), { minLength: 1, maxLength: 3 }),
     }),
   );
-  const groups: fc.Arbitrary<Plan['group']> = fc.oneof(
-    fc.constant<Plan['group']>({ cells: [{ label: 'all' }] }),
+  const groups: fc.Arbitrary<QueryPlan['group']> = fc.oneof(
+    fc.constant<QueryPlan['group']>({ cells: [{ label: 'all' }] }),
     fc.array(values, { minLength: 1, maxLength: 4 }).chain((lists) =>
-      fc.boolean().map((otherwise): Plan['group'] => ({
+      fc.boolean().map((otherwise): QueryPlan['group'] => ({
         column: AGE,
         cells: [
           ...lists.map((v, i) => ({ label: `c${i}`, values: v })),
@@ -220,7 +227,7 @@ describe('hostile input', () => {
   test('X3: names are identifiers of the snapshot, however they are spelt', async () => {
     const name = 'a"; DROP TABLE t; --';
     const rows = [{ subject: 'a', [name]: "x' OR 1=1" }];
-    const where: Plan['where'] = [[{ op: 'in', column: name, values: ["x' OR 1=1"] }]];
+    const where: PlanWhere = [[{ op: 'in', column: name, values: ["x' OR 1=1"] }]];
     expect(await cells(plan({ where }), rows, ['a'], ['subject', name])).toEqual([1n]);
     expect(await run(plan({ where }), [row('a', undefined, undefined, undefined)], ['a'])).toMatchObject({
       fault: { code: 'ColumnMissing' },
@@ -228,8 +235,8 @@ describe('hostile input', () => {
   });
 
   test('X3: nothing of a plan is in the statement but quoted columns', () => {
-    const where: Plan['where'] = [[{ op: 'notIn', column: COMMODITY, values: ['secret-value'] }]];
-    const group: Plan['group'] = {
+    const where: PlanWhere = [[{ op: 'notIn', column: COMMODITY, values: ['secret-value'] }]];
+    const group: QueryPlan['group'] = {
       column: COMMODITY,
       cells: [{ label: 'secret-label', values: ['secret-group'] }, { label: 'o' }],
     };
@@ -238,7 +245,7 @@ describe('hostile input', () => {
     expect(sql).not.toMatch(/secret|now\(|random|current_|approx|hash|limit/i);
   });
 
-  const faults: readonly [what: string, changes: Partial<Plan>, code: string][] = [
+  const faults: readonly [what: string, changes: Partial<QueryPlan>, code: string][] = [
     ['a float predicate', { where: [[{ op: 'in', column: 'f', values: ['1'] }]] }, 'ColumnTypeUnfit'],
     ['a float group', { group: { column: 'f', cells: [{ label: 'x', values: ['1'] }] } }, 'ColumnTypeUnfit'],
     [
@@ -263,7 +270,7 @@ describe('hostile input', () => {
   test('integers are compared by their one text', async () => {
     const snapshot = await writeQuery(fresh(), "SELECT 's' || i AS subject, i::SMALLINT AS n FROM range(10) t(i)");
     const eligible = await writeQuery(fresh(), "SELECT 's' || i AS subject FROM range(10) t(i)");
-    const where: Plan['where'] = [[{ op: 'in', column: 'n', values: ['1', '02', '3', '4.0'] }]];
+    const where: PlanWhere = [[{ op: 'in', column: 'n', values: ['1', '02', '3', '4.0'] }]];
     expect(await runPlan(plan({ where }), { snapshot, eligible }, limits)).toMatchObject({
       ok: true,
       value: { cells: [2n] },
@@ -308,7 +315,7 @@ describe('hostile input', () => {
       fresh(),
       "SELECT 'subject-number-' || i AS subject, 'v' || i AS v FROM range(400000) t(i)",
     );
-    const group: Plan['group'] = { column: 'v', cells: [{ label: 'o' }] };
+    const group: QueryPlan['group'] = { column: 'v', cells: [{ label: 'o' }] };
     const outcome = await runPlan(
       plan({ group }),
       { snapshot, eligible: snapshot },

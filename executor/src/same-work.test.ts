@@ -5,7 +5,7 @@
  */
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import type { Plan } from '@scs/protocol/plan';
+import type { Plan, PlanWhere, QueryPlan } from '@scs/protocol/plan';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { LocalSnapshot } from './local-snapshot.ts';
 import { evaluate, runPlan, type PlanInputs, type PlanResult } from './run-plan.ts';
@@ -26,10 +26,10 @@ const shoppers = async (subjects: number): Promise<PlanInputs> => ({
   ),
   eligible: await written(`SELECT i::BIGINT AS subject FROM range(${subjects}) t(i)`),
 });
-const plan = (changes: Partial<Plan> = {}): Plan => ({
+const plan = (changes: Partial<QueryPlan> = {}): QueryPlan => ({
   domain: 'retail.purchase',
   usage: 'marketing',
-  count: 'subjects',
+  kind: 'query',
   where: [],
   group: { column: 'shelf', cells: Array.from({ length: CELLS }, (_, i) => ({ label: `c${i}`, values: [`${i}`] })) },
   cellsPerSubject: CELLS,
@@ -39,13 +39,13 @@ const plan = (changes: Partial<Plan> = {}): Plan => ({
   overlapBound: 1,
   ...changes,
 });
-const measures: NonNullable<Plan['measures']> = [1, 2, 3, 4].map((high) => ({
+const measures: NonNullable<QueryPlan['measures']> = [1, 2, 3, 4].map((high) => ({
   kind: 'sum',
   column: 'cents',
   low: 0,
   high,
 }));
-const ranked = (below: number): Plan['where'] => [[{ op: 'range', column: 'rank', atLeast: 0, below }]];
+const ranked = (below: number): PlanWhere => [[{ op: 'range', column: 'rank', atLeast: 0, below }]];
 const found = async (of: Plan, on: PlanInputs, memoryBytes: number): Promise<PlanResult> => {
   const outcome = await runPlan(of, on, { memoryBytes, threads: 1, timeoutMs: 60_000 });
   if (!outcome.ok) throw new Error(outcome.fault.code);
@@ -69,7 +69,7 @@ if (LONG_RUN)
       `SELECT 1::BIGINT AS subject, 'x' AS text UNION ALL SELECT 2, repeat('v', 90) || i FROM range(100000) t(i)`,
     );
     const eligible = await written('SELECT unnest([1, 2])::BIGINT AS subject');
-    const where: Plan['where'] = [[{ op: 'hash', column: 'text', key: 'ab'.repeat(32), groups: 2, in: [0, 1] }]];
+    const where: PlanWhere = [[{ op: 'hash', column: 'text', key: 'ab'.repeat(32), groups: 2, in: [0, 1] }]];
     const { cells } = await found(
       plan({ where, group: { cells: [{ label: 'all' }] }, cellsPerSubject: 1 }),
       { snapshot, eligible },

@@ -28,7 +28,7 @@ import { workUntilReleased, type ExecutorPorts } from './work.ts';
 const plan: Plan = {
   domain: 'retail.purchase',
   usage: 'marketing',
-  count: 'subjects',
+  kind: 'query',
   where: [],
   group: { cells: [{ label: 'all' }] },
   cellsPerSubject: 1,

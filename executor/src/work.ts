@@ -5,9 +5,9 @@
  */
 import { status } from '@grpc/grpc-js';
 import type { Enclave, GrpcClient, Work } from '@scs/proto';
-import { decodeCanonical, unlessMalformed } from '@scs/protocol/core';
+import { unlessMalformed } from '@scs/protocol/core';
 import { backoffMs, logIfSlow, type Logger } from '@scs/runtime';
-import { Plan } from '@scs/protocol/plan';
+import { decodePlan } from '@scs/protocol/plan';
 import { failed, type ExecutorFault, type ExecutorOutcome } from './fault.ts';
 import { realTimer, type Timer } from './locked-database.ts';
 import type { OnOverrun } from './release-time.ts';
@@ -43,7 +43,7 @@ const evaluate = async (
   timer: Timer,
   onOverrun: OnOverrun,
 ): Promise<ExecutorOutcome<PlanResult>> => {
-  const plan = unlessMalformed(() => Plan.parse(decodeCanonical(work.plan)));
+  const plan = unlessMalformed(() => decodePlan(work.plan));
   if (!plan) return failed('PlanUnfit', 'The plan is not in its one canonical form.');
   const memoryBytes = Number(work.memoryLimitBytes);
   if (!(memoryBytes > 0 && memoryBytes <= MAX_MEMORY_BYTES) || work.timeoutMs === 0)

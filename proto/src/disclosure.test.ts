@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { utf8 } from '@scs/protocol/core';
+import { cellLabels } from '@scs/protocol/plan';
 import {
   addBlinded,
   encodeTaskResult,
@@ -21,7 +22,7 @@ const world = World.ready();
 const task = world.runTo(world.submit(aTask().asking()), 'awaiting_settlement') as DispatchedTask;
 const { envelope, plan, parts } = task;
 const sum = parts.map(({ vault }) => openingOf(outputOf(task, vault))).reduce(addBlinded);
-const honest = plan.group.cells.map(({ label }, i) => ({ label, count: sum.numbers[i] ?? 0n }));
+const honest = cellLabels(plan).map((label, i) => ({ label, count: sum.numbers[i] ?? 0n }));
 const resultOf = (cells: TaskResult['cells']): Uint8Array =>
   encodeTaskResult(
     withOpening(

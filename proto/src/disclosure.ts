@@ -4,6 +4,7 @@
  * result key, and the log holds only ciphertexts.
  */
 import { fromHex, hex, unlessMalformed } from '@scs/protocol/core';
+import { cellLabels } from '@scs/protocol/plan';
 import {
   decodeTaskResult,
   envelopeAad,
@@ -52,10 +53,11 @@ export const checkResult = async (
   if (!plain) return 'DisclosureUnfit';
   const result = unlessMalformed(() => decodeTaskResult(plain));
   const commitment = releasedSum(task);
-  const { cells } = task.plan.group;
-  if (task.plan.join) return result && joinedCommitment(result) === task.joined ? 'ProofHolds' : 'ProofFails';
+  const labels = cellLabels(task.plan);
+  if (task.plan.kind === 'join')
+    return result && joinedCommitment(result) === task.joined ? 'ProofHolds' : 'ProofFails';
   const isLabelled =
-    result?.cells.length === cells.length && cells.every(({ label }, i) => result.cells[i]?.label === label);
+    result?.cells.length === labels.length && labels.every((label, i) => result.cells[i]?.label === label);
   return isLabelled && commitment && verifyResultOpening(result, task.plan, commitment) ? 'ProofHolds' : 'ProofFails';
 };
 

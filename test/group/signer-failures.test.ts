@@ -1,6 +1,5 @@
 /** The masters' real rules end a Task, and their real status carries its proof. */
 import { expect, test } from 'vitest';
-import { encodeCanonical } from '@scs/protocol/core';
 import { genesisDigest } from '@scs/protocol/governance';
 import { committeeOf } from '@scs/protocol/log';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
@@ -108,7 +107,7 @@ test('an expired signature is free only in the first object that had it, and not
   for (const other of ['c1', undefined]) expect(await masters.failure(task, other)).toMatchObject({ isFree: false });
 
   const vouched = { ...world.task('c0'), rateUnits: 1 };
-  const state = world.state.putRaw('task/c0', encodeCanonical(vouched));
+  const state = world.state.put('task', 'c0', vouched);
   const leaf = certifiedLeaf(Object.assign(world, { state }), 'task/c0');
   const inHome = { ...task, status: taskStatus(vouched, leaf, true) };
   expect(await masters.failure(inHome, 'c0')).toMatchObject({ reason, isFree: false });

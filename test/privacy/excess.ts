@@ -1,7 +1,7 @@
 /** Compares a task's releases on two neighbouring data sets with the ledger's charge (B5, B7). */
 import { isDeepStrictEqual } from 'node:util';
 import { selectBest, selectionSeed, tieBreakersOf } from '@scs/protocol/privacy';
-import { thresholdEpsilon } from '@scs/protocol/plan';
+import { computeOf, thresholdEpsilon } from '@scs/protocol/plan';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { differenceOf, exactLoss, rhoOf } from './exact/exact-loss.ts';
 import { sampledLeak, thresholdMeter, type LossMeter } from './measured-loss.ts';
@@ -35,7 +35,7 @@ const selector = (
   { input: { plan }, eligible, ranking }: ObservedRelease,
   ties: ReadonlyMap<string, number>,
 ): ((seed: string) => string[]) => {
-  const output = plan.compute?.output;
+  const output = computeOf(plan)?.output;
   if (!ranking || output?.kind !== 'audience') throw new Error('the plan has no threshold');
   const { bestPerMillion = 0, atLeast = -Infinity } = output;
   const candidates = { ...ranking, tieBreakers: Int32Array.from(eligible, ({ subject }) => ties.get(subject) ?? 0) };

@@ -1,7 +1,7 @@
 /** A sum with shared noise tells no observer more of a person than she is promised (B9). */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Genesis } from '@scs/protocol/governance';
-import type { Plan } from '@scs/protocol/plan';
+import { computeOf, type Plan } from '@scs/protocol/plan';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { roundCommand } from '@scs/protocol/testing/rounds.ts';
@@ -86,7 +86,7 @@ describe('B9: shared noise, whoever asks', () => {
       for (const question of questions) {
         const plan = certified(world, question, submitter);
         // Each operator in a training reads the model, and needs no colluder for that.
-        const observers = plan.compute?.round ? [known, ['shop-1']] : [known];
+        const observers = computeOf(plan)?.round ? [known, ['shop-1']] : [known];
         const seen: Observation[] = [];
         for (const observer of observers) seen.push(...(await observed(question, plan, observer)));
         const losses = seen.map(exactLoss);

@@ -5,6 +5,7 @@
  */
 import { fromHex, rhoOfEpsilon } from '@scs/protocol/core';
 import {
+  cellsPerSubjectOf,
   countEpsilon,
   histogramVariance,
   measureBound,
@@ -46,8 +47,9 @@ const mechanismOf = (plan: Plan, { measure, vector }: OutputPart): Mechanism => 
       scale: vectorVariance(vector),
       bound: { numbers: 1n, most: BigInt(vector.bound) },
     };
-  const bound = { numbers: BigInt(plan.cellsPerSubject), most: 1n };
-  if (!measure) return { sampler: 'laplace', scale: queryScale(plan.cellsPerSubject, countEpsilon(plan)), bound };
+  const bound = { numbers: BigInt(cellsPerSubjectOf(plan)), most: 1n };
+  if (!measure || plan.kind !== 'query')
+    return { sampler: 'laplace', scale: queryScale(cellsPerSubjectOf(plan), countEpsilon(plan)), bound };
   if (measure.kind === 'quantile') return { sampler: 'gaussian', scale: histogramVariance(plan), bound };
   return { sampler: 'laplace', scale: measureScale(measure, plan), bound: { ...bound, most: measureBound(measure) } };
 };

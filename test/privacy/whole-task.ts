@@ -5,7 +5,15 @@
 import { mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { signStatement } from '@scs/protocol/core';
-import { hasThreshold, trainingOf, trainingStep, vectorOf, type ModelState, type Plan } from '@scs/protocol/plan';
+import {
+  computeOf,
+  hasThreshold,
+  trainingOf,
+  trainingStep,
+  vectorOf,
+  type ModelState,
+  type Plan,
+} from '@scs/protocol/plan';
 import { decodeSliceOutput, type SnapshotInput } from '@scs/protocol/task';
 import type { Candidates } from '@scs/protocol/privacy';
 import { nextRound } from '@scs/protocol/rules';
@@ -357,7 +365,7 @@ export class WholeTasks {
     const sums = published.get(uid) ?? released;
     published.set(uid, sums);
     // So few people may stop a training, and the audit must see every round.
-    const { stop: _stop, ...model } = trainingStep(trainingOf(plan.compute)!, this.#model, {
+    const { stop: _stop, ...model } = trainingStep(trainingOf(computeOf(plan))!, this.#model, {
       sums,
       vaults: 1,
       microRho: vectorOf(plan)!.microRho,

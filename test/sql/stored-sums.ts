@@ -4,13 +4,17 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { hex } from '@scs/protocol/core';
 import {
+  computeOf,
   encodePlan,
   featuresOf,
   isTrainable,
+  joinOf,
   planOfVault,
+  runsProgram,
   trainingOf,
   type Plan,
   type PlanTraining,
+  type ProgramPlan,
 } from '@scs/protocol/plan';
 import { load } from '@scs/protocol/release-10-rules';
 import type { AdmitCommand } from '@scs/protocol/testing/task.ts';
@@ -51,9 +55,9 @@ export class StoredSums {
     const { plan, rejection } = admitted(this.#world, task);
     if (!plan) throw new Error(`${task.name}: ${JSON.stringify(rejection)}`);
     const digest = hash('sha256', encodePlan(plan));
-    if (plan.join) return { plan: digest, cells: (await this.#joined(plan)).map(String) };
-    const training = trainingOf(plan.compute);
-    if (training && !isTrainable(training))
+    if (plan.kind === 'join') return { plan: digest, cells: (await this.#joined(plan)).map(String) };
+    const training = trainingOf(computeOf(plan));
+    if (runsProgram(plan) && training && !isTrainable(training))
       return { plan: digest, cells: (await this.#removed(plan, training)).map(String) };
     const { cells, audience, features } = await this.#run(plan, this.#store.vault);
     return {
@@ -65,7 +69,7 @@ export class StoredSums {
   }
 
   /** No executor runs a removed training. It still reads each person's row, and release 10's code adds them up. */
-  async #removed(plan: Plan, training: PlanTraining): Promise<bigint[]> {
+  async #removed(plan: ProgramPlan, training: PlanTraining): Promise<bigint[]> {
     const features = featuresOf({ kind: 'training', training });
     const output = {
       kind: 'features' as const,
@@ -88,7 +92,7 @@ export class StoredSums {
 
   async #joined(plan: Plan): Promise<bigint[]> {
     const sides = [];
-    for (const member of plan.join!.vaults)
+    for (const member of joinOf(plan)!.vaults)
       sides.push({ ...member, rows: [(await this.#run(planOfVault(plan, member.vault), member.vault)).features!] });
     return joinInProcess(joinPlanOf(plan), sides);
   }
@@ -104,7 +108,7 @@ export class StoredSums {
     const terms = {
       domain: encodeReadSet(plan),
       usage: plan.usage,
-      ...(plan.join && { join: joinTermsOf(plan.join, vault) }),
+      ...(plan.kind === 'join' && { join: joinTermsOf(plan.join, vault) }),
     };
     const task = hash('sha256', JSON.stringify(terms)).slice(0, 32);
     const known = this.#inputs.get(task);

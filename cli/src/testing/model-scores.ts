@@ -5,7 +5,7 @@ import { loadPostgres } from '@scs/client/postgres';
 import { readFittedModel } from '@scs/client/tasks';
 import { textWithScores } from '@scs/planner/internal/parse/score-text.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { scorer, TrainedModel, unguardedScratch, type PlanModel } from '@scs/protocol/plan';
+import { computeOf, scorer, TrainedModel, unguardedScratch, type PlanModel } from '@scs/protocol/plan';
 import { computing, offerCompute } from '@scs/protocol/testing/compute.ts';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { World } from '@scs/protocol/testing/world.ts';
@@ -24,7 +24,7 @@ export const plannedModel = (file: string, catalogue: Catalogue): PlanModel => {
   const world = offerCompute(World.ready(aGenesis({ catalogue })));
   const task = computing({ score: { model }, output: { audience: { best: '0.1', expiresSeconds: 600 } } });
   const { plan, rejection } = world.task(world.submit(task));
-  const program = plan?.compute?.program;
+  const program = computeOf(plan)?.program;
   assert.ok(program?.kind === 'score', rejection?.code);
   return program.model;
 };

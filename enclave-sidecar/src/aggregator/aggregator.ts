@@ -137,7 +137,8 @@ const aggregateSet = async (
   session.enter('collecting');
   const record = await withPartsOf(session, followed, { vaults: ['*'] });
   if (!record) return;
-  const aggregated = record.plan.join ? await aggregateByJoin(session, record) : await aggregateBySum(session, record);
+  const aggregated =
+    record.plan.kind === 'join' ? await aggregateByJoin(session, record) : await aggregateBySum(session, record);
   if (!aggregated) return;
   const { blob, command } = await sealAndSignResult(session, attestation, record, aggregated);
   session.enter('submitting');
@@ -154,7 +155,7 @@ const setNumberOf = (record: TaskRecord): number => record.maskSet?.number ?? 0;
  * certify a new set with a higher number. An unmasked task needs one pass.
  */
 export const aggregate = async (session: EnclaveSession, attestation: Attestation): Promise<void> => {
-  if (session.view.latest?.plan?.join)
+  if (session.view.latest?.plan?.kind === 'join')
     return forEachMailbox(session, async (current, record) => {
       if (wasDispatched(record)) await aggregateSet(current, attestation, record);
     });

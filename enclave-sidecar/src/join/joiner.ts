@@ -10,7 +10,7 @@
  *    which that Vault's noise may be added.
  */
 import { fromHex } from '@scs/protocol/core';
-import { outputLength } from '@scs/protocol/plan';
+import { joinOf, outputLength } from '@scs/protocol/plan';
 import {
   joinBlobName,
   joinedResult,
@@ -134,7 +134,7 @@ const join = async (joining: Joining): Promise<JoinOutcome | undefined> => {
 export const joinSet = (session: EnclaveSession, record: TaskRecord): Promise<JoinOutcome | undefined> =>
   join({ session, record, set: joinSetOf(record)! }).catch((error: unknown) => {
     if (error instanceof RowsUnsorted)
-      return { kind: 'misfit', vaults: [record.plan!.join!.vaults[error.side]!.vault] };
+      return { kind: 'misfit', vaults: [joinOf(record.plan)!.vaults[error.side]!.vault] };
     if (!session.signal.aborted) throw error;
     return undefined;
   });

@@ -1,12 +1,12 @@
 /** The layout of one Vault's rows in a join across Vaults, and the memory that the rows need. */
 import { planOfVault, type Plan } from '@scs/protocol/plan';
-import { isJoin, rowLayout, type ResolvedJoin } from '@scs/protocol/sql';
+import { rowLayout, type ResolvedJoin } from '@scs/protocol/sql';
 import { joinRowBytes, joinSizeClass } from '@scs/protocol/task';
 import { partialShapes, rowPooling, type PoolRows } from '@scs/proto';
 import { EnclaveFault } from '../fault.ts';
 
-export const joinPlanOf = ({ sql }: Plan): ResolvedJoin => {
-  if (sql && isJoin(sql)) return sql;
+export const joinPlanOf = (plan: Plan): ResolvedJoin => {
+  if (plan.kind === 'join') return plan.sql;
   throw new EnclaveFault('TaskUnfit', 'The certified plan is no join.');
 };
 

@@ -43,7 +43,7 @@ const help = async (vault: VaultLink, thisEnclave: HelperEnclave, lead: string, 
   const { session, port } = vault;
   const opened = await vault.openAsHelper(lead, thisEnclave);
   const { snapshot } = opened;
-  const leadCountsAlone = snapshot.ranges.length === 1 || vault.expected.plan.join;
+  const leadCountsAlone = snapshot.ranges.length === 1 || vault.expected.plan.kind === 'join';
   if (leadCountsAlone) return;
   const sums = kept.get(snapshot.commitment) ?? new Map<number, Uint8Array>();
   kept.set(snapshot.commitment, sums);

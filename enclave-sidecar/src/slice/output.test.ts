@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest';
-import type { Plan, PlanCompute } from '@scs/protocol/plan';
+import { outputLength, type Plan, type PlanCompute } from '@scs/protocol/plan';
 import { aPlan, EXECUTOR, LoneSlice, VAULT } from '../testing/lone-slice.ts';
 import { noisedOutput, outputOf, withBestPart } from './output.ts';
 
 const computing = (output: PlanCompute['output']): Partial<Plan> => ({
+  kind: 'compute',
+  where: [],
   compute: { program: { kind: 'features', features: [] }, output },
 });
 const inputOf = async (plan: Partial<Plan>) => (await LoneSlice.start(plan)).vault.input;
@@ -49,6 +51,8 @@ test.each([
     computing({ kind: 'features', name: 'habits', names: ['a'], expiresSeconds: 1 }),
     { bitmap: '05', nonce, features: 'YWJj' },
   ],
-])('T1: of %s, the Vault gets only what the plan keeps', async (_, plan, audience) =>
-  expect(outputOf(await inputOf(plan), exact, false)).toEqual({ output: { cells: [2n, 0n, 0n], nonce }, audience }),
-);
+])('T1: of %s, the Vault gets only what the plan keeps', async (_, plan, audience) => {
+  const input = await inputOf(plan);
+  const cells = exact.cells.slice(0, outputLength(input.plan));
+  expect(outputOf(input, { ...exact, cells }, false)).toEqual({ output: { cells, nonce }, audience });
+});

@@ -5,7 +5,7 @@
  * receives.
  */
 import { fromHex, hex } from '@scs/protocol/core';
-import { featuresToKeep, noiseOfVault, thresholdEpsilon } from '@scs/protocol/plan';
+import { audienceOf, computeOf, featuresToKeep, noiseOfVault, thresholdEpsilon } from '@scs/protocol/plan';
 import { selectBest, selectionSeed, tieBreakersOf } from '@scs/protocol/privacy';
 import {
   audienceNonce,
@@ -39,7 +39,7 @@ export const withBestPart = (
   { plan, noiseSeed }: Pick<SnapshotInput, 'plan' | 'noiseSeed'>,
   exact: ExactResult,
 ): ExactResult => {
-  const output = plan.compute?.output;
+  const output = computeOf(plan)?.output;
   if (output?.kind !== 'audience' || output.bestPerMillion === undefined) return exact;
   const { atLeast = -Infinity, bestPerMillion } = output;
   const scores = new Int32Array(Uint8Array.from(exact.features).buffer);
@@ -64,7 +64,7 @@ const keptAudience = (
 ): KeptAudience | undefined => {
   const membership = { bitmap: hex(audience), nonce: audienceNonce(noiseSeed) };
   if (featuresToKeep(plan)) return { ...membership, features: Buffer.from(features).toString('base64') };
-  return plan.audience ? membership : undefined;
+  return audienceOf(plan) ? membership : undefined;
 };
 
 export interface ReleasedOutput {

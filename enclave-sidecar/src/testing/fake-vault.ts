@@ -133,7 +133,7 @@ export class FakeVault implements ListeningVault, Disposable {
   async #input(task: string, held = ''): Promise<SliceInput> {
     const record = this.masters.world.task(task);
     const envelope = record.envelope!;
-    if (this.stored && record.state !== 'challenged' && !record.plan!.join)
+    if (this.stored && record.state !== 'challenged' && record.plan!.kind !== 'join')
       return { kind: 'stored', envelope, vault: this.vault, ...this.stored };
     this.#seal ??= await generateSealKey();
     const { commitment, nonce, ranges } = this.#described;
@@ -149,7 +149,7 @@ export class FakeVault implements ListeningVault, Disposable {
       fileBytes: this.#eligible.bytes.length,
       vaultSealKey: this.#seal.publicKey,
       ...(this.joinerMeasurements && { joinerMeasurements: this.joinerMeasurements }),
-      ...(record.plan!.join && { bindsJoin: true }),
+      ...(record.plan!.kind === 'join' && { bindsJoin: true }),
       ...(this.stored && { released: this.stored.evidence }),
     };
   }

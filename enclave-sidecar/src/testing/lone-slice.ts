@@ -35,6 +35,7 @@ import { VaultLink, type SliceSession } from '../slice/vault-link.ts';
 import { ExecutorQueue, type GivenWork, type WorkResult } from '../slice/work-queue.ts';
 import { TaskView } from '../task-view.ts';
 import { ScriptedVault } from './scripted-vault.ts';
+import { ofKind } from '@scs/protocol/testing/plans.ts';
 
 /** It is not the task's first Vault, so that a slice has to find its own part. */
 export const VAULT = 'birch/shoppers';
@@ -43,6 +44,7 @@ export const EXECUTOR = digestOf('executor');
 
 /** This Vault's rows of the join have `JOIN_ROW_BYTES` each. */
 export const aJoin = (): Partial<Plan> => ({
+  kind: 'join',
   sql: resolvedJoin(overlapPlan()),
   join: {
     identifier: EMAIL,
@@ -57,12 +59,13 @@ export const JOIN_ROW_BYTES = 24;
 const world = World.ready();
 const dispatched = world.runTo(world.submit(aTask().asking()), 'dispatched');
 
-/** At this epsilon, the noise on a count is 0. */
-export const aPlan = (changes: Partial<Plan> = {}): Plan => ({
-  ...dispatched.plan!,
-  epsilon: 100_000_000n,
-  ...changes,
-});
+/** A query, unless `changes` has another kind with all its fields. At this epsilon, the noise on a count is 0. */
+export const aPlan = (changes: Partial<Plan> = {}): Plan => {
+  const query = { ...ofKind('query', dispatched.plan), epsilon: 100_000_000n };
+  const { kind = 'query' } = changes;
+  const { where: _where, group: _group, cellsPerSubject: _cells, ...terms } = query;
+  return { ...(kind === 'query' ? query : terms), ...changes } as Plan;
+};
 
 export const teeOf = (measurement: string, enterprise = 'birch'): Tee =>
   simulatedTee(world.genesis, chipOf(enterprise), measurement);
@@ -253,7 +256,7 @@ export class LoneSlice {
         kind: 'cells',
         cells: Array.from({ length: outputLength(plan) }, (_, i) => BigInt(totals[i] ?? 0)),
         audience: new Uint8Array(Math.ceil(subjects.length / 8)),
-        ...(plan.join && { features: new Uint8Array(subjects.length * JOIN_ROW_BYTES) }),
+        ...(plan.kind === 'join' && { features: new Uint8Array(subjects.length * JOIN_ROW_BYTES) }),
         program: EXECUTOR,
       };
       this.runs.push(run);

@@ -14,9 +14,8 @@ import {
   shapeOf,
   tablesRead,
   type BuiltInProgram,
-  type Plan,
-  type PlanCompute,
   type PlanTraining,
+  type ProgramPlan,
   type Scratch,
 } from '@scs/protocol/plan';
 import type { Job } from '../execution-context.ts';
@@ -63,20 +62,20 @@ const predictorNs = (training: PlanTraining): number => {
 };
 
 /** The worst-case cost of one subject's row, outside of the kernel. */
-const rowCostNs = ({ compute }: Plan, program: BuiltInProgram): number => {
+const rowCostNs = ({ compute }: ProgramPlan, program: BuiltInProgram): number => {
   const { length: features } = featuresOf(program);
   if (program.kind === 'score')
     return FAILURE_NS + SCORING_NS.feature * features + SCORING_NS.parameter * program.model.parameters.length;
   if (program.kind !== 'training') return COPY_FEATURE_NS * features;
   const { training } = program;
-  const round = compute?.round?.index ?? 0;
+  const round = compute.round?.index ?? 0;
   const pairs = training.kind === 'items' ? features ** 2 : 0;
   const modelNs = training.kind === 'predictor' ? predictorNs(training) : 0;
   const outputNs = TRAINING_NS.outputNumber * roundOf(training, round).length;
   return FAILURE_NS + TRAINING_NS.subject + outputNs + TRAINING_NS.pairOfItems * pairs + modelNs;
 };
 
-export const builtInJob = (plan: Plan, compute: PlanCompute, builtIn: BuiltInProgram, collectorOf = outputOf): Job => {
+export const builtInJob = (plan: ProgramPlan, builtIn: BuiltInProgram, collectorOf = outputOf): Job => {
   const features = featuresOf(builtIn);
   const program = new Program(tablesRead(plan));
   const maxValues = builtIn.kind === 'rule' ? [1] : features.map(({ most }) => most);
@@ -90,7 +89,7 @@ export const builtInJob = (plan: Plan, compute: PlanCompute, builtIn: BuiltInPro
   });
   const collect: Job['collect'] = (memory, { sizes, files, onFailure }) => {
     const kernelRow = rowIn(memory);
-    const output = collectorOf(compute, sizes.subjects, files.parameters ?? [], onFailure);
+    const output = collectorOf(plan.compute, sizes.subjects, files.parameters ?? [], onFailure);
     // The guard wipes its scratch arrays before each subject, and turns a failure into zeros.
     const guard = new PersonGuard();
     const rowOf = rowMaker(builtIn, guard.scratch);

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import {
+  computeOf,
   MISSING,
   roundOf,
   roundSums,
@@ -13,8 +14,10 @@ import {
   type PlanOutput,
   type PlanProgram,
   type PlanTraining,
+  type PlanWhere,
 } from '@scs/protocol/plan';
 import { aModule } from '@scs/protocol/testing/modules.ts';
+import { aQueryPlan } from '@scs/protocol/testing/plans.ts';
 import { PlanRunner, runPlan, type PlanInputs } from '../run-plan.ts';
 import { aComputePlan, aFeature, aProgram } from '../testing/compute-plans.ts';
 import { temporaryFolder, writeQuery } from '../testing/parquet.ts';
@@ -42,8 +45,8 @@ const shop: PlanInputs = {
     (1, 'coffee', 10, 100), (5, NULL, NULL, NULL), (5, 'coffee', 28, 9e15)) t(subject, shelf, day, cents)`),
   eligible: await written('SELECT unnest([5, 3, 1, 2, 4])::BIGINT AS subject'),
 };
-const on = (...values: string[]): Plan['where'] => [[{ op: 'in', column: 'shelf', values }]];
-const NO_WINE: Plan['where'] = [[{ op: 'notIn', column: 'shelf', values: ['wine'] }]];
+const on = (...values: string[]): PlanWhere => [[{ op: 'in', column: 'shelf', values }]];
+const NO_WINE: PlanWhere = [[{ op: 'notIn', column: 'shelf', values: ['wine'] }]];
 const features = [
   aFeature('count', 9),
   aFeature('days', 9, { column: 'day' }),
@@ -130,7 +133,7 @@ describe('built-in programs', () => {
     );
     expect(await new PlanRunner(1).run(broken, shop, LIMITS)).toEqual({
       ok: true,
-      value: { cells: zeros(rowLength(broken.compute!)).map(BigInt), audience: new Uint8Array() },
+      value: { cells: zeros(rowLength(computeOf(broken)!)).map(BigInt), audience: new Uint8Array() },
     });
     await expect(found(broken, shop)).rejects.toThrow('failed for 3 of the people (a value is not finite');
   });
@@ -150,9 +153,8 @@ describe('built-in programs', () => {
     );
     const program: PlanProgram = { kind: 'features', features: wheres.map((where) => aFeature('count', 1, { where })) };
     const all = aComputePlan({ program, output: vector(wheres.length, 99) });
-    const { compute: _, ...query } = all;
     const counts = [];
-    for (const where of [[], ...wheres]) counts.push(...(await found({ ...query, where }, shop)).cells);
+    for (const where of [[], ...wheres]) counts.push(...(await found(aQueryPlan({ where }), shop)).cells);
     expect((await found(all, shop)).cells).toEqual(counts);
   });
   test('a column of another type is named', async () => {

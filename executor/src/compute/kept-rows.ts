@@ -2,7 +2,7 @@
  * Caches the people's features between the rounds of a training, so that the records are read once.
  * Only a trial on local files may do so. In a slice each round is a task, and nothing outlasts it.
  */
-import { featuresOf, tablesRead, type Plan, type PlanCompute } from '@scs/protocol/plan';
+import { computeOf, featuresOf, runsProgram, tablesRead, type PlanCompute, type ProgramPlan } from '@scs/protocol/plan';
 import type { PlanResult } from '../execution-context.ts';
 import { done, type ExecutorOutcome } from '../fault.ts';
 import { runJob, type Given } from '../prepare.ts';
@@ -20,9 +20,10 @@ interface FeatureTable {
   rows: Int32Array;
 }
 
-const keyOf = (plan: Plan, features: unknown): string =>
-  JSON.stringify([tablesRead(plan), plan.sql, plan.where, plan.recordCap, features], (_, value: unknown) =>
-    typeof value === 'bigint' ? String(value) : value,
+const keyOf = (plan: ProgramPlan, features: unknown): string =>
+  JSON.stringify(
+    [tablesRead(plan), plan.kind === 'rows' ? plan.sql : plan.where, plan.recordCap, features],
+    (_, value: unknown) => (typeof value === 'bigint' ? String(value) : value),
   );
 
 /** Returns a collector that computes nothing, and stores the participants' rows in `table`. */
@@ -63,7 +64,7 @@ export class KeptRows {
    */
   async round(given: Given, parameters: readonly number[]): Promise<ExecutorOutcome<PlanResult> | undefined> {
     const read = await this.#table(given);
-    return read?.ok ? trainOn(read.value, given.plan.compute!, parameters) : read;
+    return read?.ok ? trainOn(read.value, computeOf(given.plan)!, parameters) : read;
   }
 
   /** Each person's features. Returns undefined for any other plan than a training's. */
@@ -76,15 +77,15 @@ export class KeptRows {
 
   async #table(given: Given): Promise<ExecutorOutcome<FeatureTable> | undefined> {
     const { plan } = given;
-    const { compute } = plan;
-    if (compute?.program.kind !== 'training') return undefined;
-    const { program } = compute;
+    if (!runsProgram(plan)) return undefined;
+    const { program } = plan.compute;
+    if (program.kind !== 'training') return undefined;
     const features = featuresOf(program);
     const key = keyOf(plan, features);
     if (this.#last?.key !== key) {
       const table: FeatureTable = { key, width: features.length, people: 0, rows: new Int32Array() };
       const collectorOf = (_: PlanCompute, subjects: number): RowCollector => collectInto(table, subjects);
-      const read = await runJob(given, () => builtInJob(plan, compute, program, collectorOf));
+      const read = await runJob(given, () => builtInJob(plan, program, collectorOf));
       if (!read.ok) return read;
       this.#last = table;
     }

@@ -6,13 +6,13 @@
 import { hash } from 'node:crypto';
 import {
   moduleProblem,
+  PersonGuard,
   programMs,
   rowLength,
   Sandbox,
   tablesRead,
-  PersonGuard,
-  type Plan,
   type PlanCompute,
+  type PlanOf,
   type PlanProgram,
   type ProgramShape,
 } from '@scs/protocol/plan';
@@ -65,7 +65,8 @@ export const moduleFault = (
 };
 
 /** Compiles a job in which the kernel lists a subject's records, and the module makes a row. */
-export const moduleJob = (plan: Plan, compute: PlanCompute, moduleProgram: ModuleProgram): Job => {
+export const moduleJob = (plan: PlanOf<'compute'>, moduleProgram: ModuleProgram): Job => {
+  const { compute } = plan;
   const { inputs, mostRecords, fuel } = moduleProgram;
   const width = inputs.length;
   const program = new Program(tablesRead(plan));

@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { PlanMeasure } from '@scs/protocol/plan';
 import type { Statement, SumsStatement } from '@scs/protocol/sql';
+import { aQueryPlan } from '@scs/protocol/testing/plans.ts';
 import { column, sum } from '@scs/protocol/testing/sql/sql.ts';
 import { numberAt, run, type Records } from '../testing/run-program.ts';
 import { fixedSize, word } from './for-operators.ts';
@@ -141,7 +142,7 @@ describe('B7: a statement', () => {
 describe('S8, B7: a query', () => {
   /** A person with a record is in the second of two cells, and its number is their total. */
   const asked = (measure: PlanMeasure, people: readonly Records[]) => {
-    const plan = { group: { cells: [{ label: 'a' }, { label: 'b' }] }, measures: [measure], cellsPerSubject: 1 };
+    const plan = aQueryPlan({ group: { cells: [{ label: 'a' }, { label: 'b' }] }, measures: [measure] });
     const program = new Program(['table']);
     const { output, entered } = addQuery(program, plan, (person) => (cell) => ({
       isPresent: word.and(cell, person.records(0).word),

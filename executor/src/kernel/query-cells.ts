@@ -6,7 +6,7 @@
  * A `Word` is a 64-bit expression in the emitted code. That code has no branches, so it visits
  * every cell and multiplies each amount by a flag.
  */
-import { outputLength, outputParts, type OutputPart, type Plan } from '@scs/protocol/plan';
+import { outputLength, outputParts, type OutputPart, type QueryPlan } from '@scs/protocol/plan';
 import { addIntegers } from './integers.ts';
 import type { Region } from './memory.ts';
 import type { Person } from './person.ts';
@@ -64,11 +64,7 @@ const readSums = ({ lower, upper }: WideSums, memory: ArrayBuffer): bigint[] => 
 };
 
 /** Adds a query's routine to the program, and returns the readers of its results. */
-export const addQuery = (
-  program: Program,
-  plan: Pick<Plan, 'group' | 'measures' | 'cellsPerSubject'>,
-  operators: QueryOperators,
-): QueryTotals => {
+export const addQuery = (program: Program, plan: QueryPlan, operators: QueryOperators): QueryTotals => {
   const sums = { lower: program.region(outputLength(plan)), upper: program.region(outputLength(plan)) };
   const entered = program.region(1);
   program.add((person, routine) => {

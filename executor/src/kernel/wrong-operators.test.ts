@@ -1,7 +1,7 @@
 /** A wrong operator can spoil an answer. It can't pass a bound, fail, or see anybody else. */
 import { describe, expect, test } from 'vitest';
-import type { Plan } from '@scs/protocol/plan';
 import { outputVectors, unitsOf, type Statement } from '@scs/protocol/sql';
+import { aQueryPlan } from '@scs/protocol/testing/plans.ts';
 import { column, sum } from '@scs/protocol/testing/sql/sql.ts';
 import { numberAt, run, type Records } from '../testing/run-program.ts';
 import type { Batch } from './batch.ts';
@@ -118,11 +118,11 @@ test('B7: the row of a fit or a join stays within its ranges', () => {
 });
 
 test('S8, B7: a person enters no more cells of a query than allowed, with clamped totals', () => {
-  const plan: Pick<Plan, 'group' | 'measures' | 'cellsPerSubject'> = {
+  const plan = aQueryPlan({
     group: { cells: ['a', 'b', 'c'].map((label) => ({ label })) },
     measures: [{ kind: 'sum', column: 'x', low: 0, high: 10 }],
     cellsPerSubject: 2,
-  };
+  });
   const program = new Program(['table']);
   const { output } = addQuery(program, plan, () => () => ({ isPresent: -1, totals: [1e15] }));
   expect(output(run(program, [ANN]).memory)).toEqual([1n, 1n, 0n, 10n, 10n, 0n]);

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { hashGroup, semanticHashKey } from '@scs/protocol/catalogue';
-import type { Plan } from '@scs/protocol/plan';
+import type { Plan, PlanWhere } from '@scs/protocol/plan';
 import { runPlan } from '../run-plan.ts';
 import { temporaryFolder, writeParquet } from '../testing/parquet.ts';
 
@@ -14,10 +14,10 @@ const COUPON = 'campaign.coupon';
 const CENTS = 'purchase.cents';
 const key = semanticHashKey('v1', 3, 'coupon_group');
 
-const plan = (where: Plan['where']): Plan => ({
+const plan = (where: PlanWhere): Plan => ({
   domain: 'retail.campaign',
   usage: 'marketing',
-  count: 'subjects',
+  kind: 'query',
   where,
   group: { cells: [{ label: 'all' }] },
   cellsPerSubject: 1,
@@ -31,7 +31,7 @@ const rows = Array.from({ length: 40 }, (_, i) => ({
   ...(i % 10 !== 9 && { [COUPON]: `C-${i}'";--`, [CENTS]: `${i * 100 - 500}` }),
 }));
 const subjects = rows.map(({ subject }) => subject);
-const counted = async (where: Plan['where']) => {
+const counted = async (where: PlanWhere) => {
   const snapshot = await writeParquet(fresh(), { columns: ['subject', COUPON, CENTS], integers: [CENTS], rows });
   const eligible = await writeParquet(fresh(), {
     columns: ['subject'],

@@ -1,5 +1,5 @@
 /** Turns the conditions of `spec.query` and `spec.compute` into the operators of a SQL plan. */
-import type { Plan, PlanPredicate } from '@scs/protocol/plan';
+import type { PlanPredicate, PlanWhere } from '@scs/protocol/plan';
 import type { ColumnSource, Constant, Expression, FunctionName, Relation, ValueType } from '@scs/protocol/sql';
 import type { PersonPart } from './relations.ts';
 
@@ -71,7 +71,7 @@ export class Lowering {
     }
   }
 
-  condition(where: Plan['where']): Expression {
+  condition(where: PlanWhere): Expression {
     return call('and', ...where.map((anyOf) => call('or', ...anyOf.map((predicate) => this.#predicate(predicate)))));
   }
 
@@ -81,7 +81,7 @@ export class Lowering {
   }
 
   /** The records that satisfy `where`. */
-  matching(where: Plan['where']): number {
+  matching(where: PlanWhere): number {
     return this.add({ op: 'filter', input: 0, where: this.condition(where) });
   }
 

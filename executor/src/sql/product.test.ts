@@ -53,11 +53,8 @@ const pairing = (condition: Expression): Plan => {
   return {
     domain: DOMAIN,
     usage: 'marketing',
-    count: 'subjects',
-    where: [],
-    group: { cells: [{ label: 'all' }] },
+    kind: 'report',
     sql: resolvedPlan(sqlCatalogue(), pairs),
-    cellsPerSubject: 1,
     epsilon: 500_000n,
     microRho: 125_000n,
     minimumResultCardinality: 20,

@@ -4,8 +4,16 @@
  * records. All values are 32-bit integers. NULL becomes 0 in a feature, and `MISSING`, the least
  * such integer, in a record. A `Lowering` collects the SQL operators that compute them.
  */
-import { MISSING, type Plan, type PlanFeature, type PlanInput, type PlanPredicate } from '@scs/protocol/plan';
-import { givesRows, type Aggregate, type Expression, type RowsPlan } from '@scs/protocol/sql';
+import {
+  MISSING,
+  type PlanFeature,
+  type PlanInput,
+  type PlanOf,
+  type PlanPredicate,
+  type PlanWhere,
+  type ProgramPlan,
+} from '@scs/protocol/plan';
+import type { Aggregate, Expression, RowsPlan } from '@scs/protocol/sql';
 import type { Person, RowOperators, Word } from '../kernel/for-operators.ts';
 import { compileExpression } from './expressions.ts';
 import { onlyRow } from './frames.ts';
@@ -15,7 +23,7 @@ import { flagKey, sortRows } from './sorting.ts';
 import { clamp, masked, not, wordOf, type Whole } from './whole.ts';
 
 type RowsPart = PersonPart & Pick<RowsPlan, 'rows'>;
-type Where = Pick<Plan, 'where'>;
+type Where = Pick<PlanOf<'compute'>, 'where'>;
 
 const INT32 = { low: -(2n ** 31n), high: 2n ** 31n - 1n };
 
@@ -44,12 +52,8 @@ const loweredFeatures = ({ where }: Where, features: readonly PlanFeature[]): Ro
 };
 
 /** 1 if the person takes part, and then each feature, with 0 for NULL. */
-export const featureRow = (
-  person: Person,
-  plan: Pick<Plan, 'where' | 'sql'>,
-  features: readonly PlanFeature[],
-): Word[] => {
-  const part = plan.sql && givesRows(plan.sql) ? plan.sql : loweredFeatures(plan, features);
+export const featureRow = (person: Person, plan: ProgramPlan, features: readonly PlanFeature[]): Word[] => {
+  const part = plan.kind === 'rows' ? plan.sql : loweredFeatures(plan, features);
   const readers = part.rows.columns.map((value) => ({ value }));
   const { live, columns } = onlyRow(person, compileRelation(person, part, part.rows.input, readers));
   const values = part.rows.columns.map((expression) => compileExpression(columns, expression));
@@ -57,7 +61,7 @@ export const featureRow = (
 };
 
 type Listing = Extract<PlanPredicate, { op: 'in' | 'notIn' }>;
-const listsOneColumn = (groups: Plan['where']): groups is Listing[][] => {
+const listsOneColumn = (groups: PlanWhere): groups is Listing[][] => {
   const isListing = ({ op }: PlanPredicate): boolean => op === 'in' || op === 'notIn';
   return groups.flat().every((predicate) => isListing(predicate) && predicate.column === groups[0]![0]!.column);
 };
@@ -82,7 +86,7 @@ const groupLookup = (groups: readonly Listing[][], lowering: Lowering): Expressi
  * Returns the index of the first group whose condition a record meets, or `MISSING`. If all groups
  * only list values of the same column, one lookup replaces their conditions.
  */
-const groupPlace = (groups: Plan['where'], lowering: Lowering): Expression => {
+const groupPlace = (groups: PlanWhere, lowering: Lowering): Expression => {
   if (listsOneColumn(groups)) return groupLookup(groups, lowering);
   const branches = groups.flatMap((anyOf, i) => [lowering.condition([anyOf]), integer(i)]);
   return call('case', ...branches, integer(MISSING));

@@ -20,11 +20,8 @@ const single = planOf([scan('spend', 'basket')], expensive, [
 const plan: Plan = {
   domain: DOMAIN,
   usage: 'marketing',
-  count: 'subjects',
-  where: [],
-  group: { cells: [{ label: 'all' }] },
+  kind: 'report',
   sql: resolvedPlan(sqlCatalogue(), { ...single, statements: [...single.statements, ...planOf([scan()]).statements] }),
-  cellsPerSubject: 1,
   epsilon: 500_000n,
   microRho: 125_000n,
   minimumResultCardinality: 20,

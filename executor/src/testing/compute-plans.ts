@@ -1,26 +1,21 @@
 /** Plans of compute tasks, for tests and the benchmark. */
+import { somePlanTerms } from '@scs/protocol/testing/plans.ts';
 import { hash } from 'node:crypto';
 import {
   DEFAULT_PROGRAM_LIMITS,
-  type Plan,
   type PlanCompute,
   type PlanFeature,
   type PlanInput,
+  type PlanOf,
   type PlanProgram,
+  type PlanWhere,
   type ProgramLimits,
 } from '@scs/protocol/plan';
 
-export const aComputePlan = (compute: PlanCompute, where: Plan['where'] = []): Plan => ({
-  domain: 'retail.purchase',
-  usage: 'marketing',
-  count: 'subjects',
+export const aComputePlan = (compute: PlanCompute, where: PlanWhere = []): PlanOf<'compute'> => ({
+  ...somePlanTerms(),
+  kind: 'compute',
   where,
-  group: { cells: [{ label: 'all' }] },
-  cellsPerSubject: 1,
-  epsilon: 500_000n,
-  microRho: 125_000n,
-  minimumResultCardinality: 20,
-  overlapBound: 1,
   compute,
 });
 export const aFeature = (kind: PlanFeature['kind'], most: number, more: Partial<PlanFeature> = {}): PlanFeature => ({

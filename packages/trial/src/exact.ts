@@ -4,7 +4,7 @@
  * matches their people.
  */
 import { hash } from 'node:crypto';
-import { outputLength, planOfVault, type Plan } from '@scs/protocol/plan';
+import { outputLength, planOfVault, sqlOf, type Plan } from '@scs/protocol/plan';
 import { ScsError } from '@scs/client/core';
 import { addNumbers, joinInProcess, joinPlanOf } from '@scs/enclave-sidecar';
 import type { ExecutorOutcome } from '@scs/executor';
@@ -34,7 +34,7 @@ export const exactNumbers = async (
     });
   }
   const sums = addNumbers(results.map(({ cells }) => cells));
-  const joined = plan.join ? await joinInProcess(joinPlanOf(plan), results) : [];
+  const joined = plan.kind === 'join' ? await joinInProcess(joinPlanOf(plan), results) : [];
   // The joiner's totals replace the start of the output. The rest stays the sum over the Vaults.
   return [...joined, ...sums.slice(joined.length)];
 };
@@ -43,7 +43,7 @@ export const exactNumbers = async (
 export const exactKey = ({ plan, vaults }: LocalTask): string =>
   hash(
     'sha256',
-    JSON.stringify([plan.sql, vaults.map(({ vault }) => vault)], (key, value: unknown) =>
+    JSON.stringify([sqlOf(plan), vaults.map(({ vault }) => vault)], (key, value: unknown) =>
       key === 'weight' ? undefined : value,
     ),
   );

@@ -20,7 +20,7 @@
  */
 import { createHash, hash, randomUUID } from 'node:crypto';
 import { rhoOfEpsilon } from '@scs/protocol/core';
-import { noiseDraws, noiseSharesOf, reportLayoutOf, roundedSums } from '@scs/protocol/plan';
+import { joinOf, noiseDraws, noiseSharesOf, reportLayoutOf, roundedSums } from '@scs/protocol/plan';
 import { noisedVectors, readAnswers, type StatementAnswer } from '@scs/protocol/sql';
 import {
   findingOf,
@@ -181,7 +181,7 @@ export class LocalGroup {
         epsilon: request.epsilon,
         histograms: request.histograms,
         ...(request.only && { only: request.only, chosen: request.only.join(', ') }),
-        joined: task.plan.join?.vaults.map(({ vault }) => vault),
+        joined: joinOf(task.plan)?.vaults.map(({ vault }) => vault),
         numbers,
         recordCap: task.plan.recordCap,
         ...noiseFactsOf(task),

@@ -25,6 +25,8 @@ import type { ChallengeRecord } from '../task/challenge.ts';
 import { type JournalRecord, type TaskRecord } from '../task/task-record.ts';
 import { RecentCache } from '../core/recent-cache.ts';
 import {
+  decodeTaskHead,
+  encodeTaskHead,
   isStoredHead,
   joinTask,
   pieceKey,
@@ -322,13 +324,13 @@ export class State {
     const bytes = this.map.get(`${kind}/${name}`);
     if (!bytes) return undefined;
     const wideTask = kind === 'task' ? this.#joined(name, bytes) : undefined;
-    return (wideTask?.record ?? decodedOnce(bytes)) as Records[K];
+    return (wideTask?.record ?? (kind === 'task' ? taskHeadOnce(bytes) : decodedOnce(bytes))) as Records[K];
   }
   /** Reads a task without its lists of Vaults, which takes one leaf however wide the task is. */
   head(uid: string): TaskHead | undefined {
     const bytes = this.map.get(`task/${uid}`);
     if (!bytes) return undefined;
-    return joinedTasks.get(bytes)?.record ?? (decodedOnce(bytes) as TaskHead);
+    return joinedTasks.get(bytes)?.record ?? taskHeadOnce(bytes);
   }
   /** Returns undefined unless the task is wide. */
   wideTask(uid: string): JoinedTask | undefined {
@@ -345,7 +347,7 @@ export class State {
   #joined(uid: string, bytes: Uint8Array): JoinedTask | undefined {
     const known = joinedTasks.get(bytes);
     if (known) return known;
-    const head = decodedOnce(bytes) as TaskHead;
+    const head = taskHeadOnce(bytes);
     if (!isStoredHead(head)) return undefined;
     const join = (): JoinedTask => joinTask(head, (name) => this.map.get(pieceKey(uid, name)));
     if (this.map.isEvicted(`task/${uid}`)) {
@@ -363,10 +365,11 @@ export class State {
     return record;
   }
   put<K extends RecordKind>(kind: K, name: string, record: Records[K]): State {
-    if (kind === 'task' && (record as TaskRecord).wide) return this.#putWide(name, record as TaskRecord);
-    return new State(this.map.set(`${kind}/${name}`, encodeCanonical(record)));
+    if (kind === 'task') return this.#putTask(name, record as TaskRecord);
+    return this.putRaw(`${kind}/${name}`, encodeCanonical(record));
   }
-  #putWide(uid: string, task: TaskRecord): State {
+  #putTask(uid: string, task: TaskRecord): State {
+    if (!task.wide) return this.putRaw(`task/${uid}`, encodeTaskHead(task));
     const { head, writes, joined } = splitTask(task, this.wideTask(uid));
     joinedTasks.set(head, joined);
     let map = this.map.set(`task/${uid}`, head);
@@ -411,6 +414,13 @@ export const decodedOnce = (bytes: Uint8Array): unknown => {
   return value;
 };
 
+const decodedHeads = new WeakMap<Uint8Array, TaskHead>();
+const taskHeadOnce = (bytes: Uint8Array): TaskHead => {
+  const head = decodedHeads.get(bytes) ?? decodeTaskHead(bytes);
+  decodedHeads.set(bytes, head);
+  return head;
+};
+
 /** Decodes the hex value of a certified leaf. The caller must have verified the leaf. */
-export const decodeRecord = <K extends RecordKind>(_kind: K, valueHex: string): Records[K] =>
-  decodeTrusted(fromHex(valueHex)) as Records[K];
+export const decodeRecord = <K extends RecordKind>(kind: K, valueHex: string): Records[K] =>
+  (kind === 'task' ? decodeTaskHead : decodeTrusted)(fromHex(valueHex)) as Records[K];

@@ -6,13 +6,13 @@
  */
 import type { CertifiedLeaf, LeafPiece } from '../core/certificate.ts';
 import { fromHex } from '../core/encoding/bytes.ts';
-import { decodeTrusted } from '../core/encoding/canonical.ts';
 import { verifyEntryPath } from '../core/merkle.ts';
 import { encodedAttestationDigest } from '../task/evidence.ts';
 import type { TaskRecord } from '../task/task-record.ts';
 import { decodedOnce, type State } from './state.ts';
 import {
   attestationPiece,
+  decodeTaskHead,
   isStoredHead,
   joinPieces,
   partPiece,
@@ -47,7 +47,7 @@ export const readsVault = ({ vaults = [] }: TaskReading): ((vault: string) => bo
 
 /** Returns undefined unless the leaf is the head of a wide task. */
 const wideHeadOf = ({ value }: TaskLeaf): StoredHead | undefined => {
-  const head = decodeTrusted(fromHex(value)) as TaskRecord;
+  const head = decodeTaskHead(fromHex(value)) as TaskRecord;
   return isStoredHead(head) ? head : undefined;
 };
 /** The key `"outline":{"` in hex. Quotes within a text are escaped, so no text contains it. */
@@ -161,7 +161,7 @@ export const provenPieces = (
  * that the reader did not ask for have only the Vault's name, enterprise, key, size band and state.
  */
 export const taskOfLeaf = ({ value, pieces = [] }: TaskLeaf): TaskRecord => {
-  const head = decodeTrusted(fromHex(value)) as TaskRecord;
+  const head = decodeTaskHead(fromHex(value)) as TaskRecord;
   if (!isStoredHead(head)) return head;
   const byName = new Map(pieces.map((piece) => [piece.name, piece.value]));
   return joinPieces(head, (name) => {

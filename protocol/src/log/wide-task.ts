@@ -22,6 +22,7 @@ import type { Review } from '../task/challenge.ts';
 import type { MaskSet } from '../task/masked-sums/statements.ts';
 import { attestationDigest } from '../task/evidence.ts';
 import { partStates, type TaskRecord, type VaultPart } from '../task/task-record.ts';
+import { withDecodedPlan, withStoredPlan } from '../plan/encoding.ts';
 
 /** The fields of a record that grow with the number of Vaults. */
 export type TaskLists = Pick<TaskRecord, 'parts' | 'leftOut' | 'survivors' | 'maskSet' | 'reviews'>;
@@ -50,6 +51,11 @@ export interface Roster extends Pick<TaskRecord, 'leftOut'> {
   readonly vaults: readonly Pick<VaultPart, 'vault' | 'enterprise' | 'key' | 'sizeBand'>[];
 }
 export type StoredPart = VaultPart & { readonly reviews?: readonly PlacedReview[] };
+
+/** The bytes of the leaf `task/<uid>`. A task that is not wide has its whole record there. */
+export const encodeTaskHead = (head: TaskRecord | StoredHead): Uint8Array => encodeCanonical(withStoredPlan(head));
+/** Decodes without checks, so the bytes must be local or certified. */
+export const decodeTaskHead = (bytes: Uint8Array): TaskHead => withDecodedPlan(decodeTrusted(bytes)) as TaskHead;
 
 export const ROSTER = 'roster';
 export const SET = 'set';
@@ -294,5 +300,5 @@ export const splitTask = (task: TaskRecord, before?: JoinedTask): SplitTask => {
   const written = writeParts(writes, task, before);
   const outline = writeOutline(writes, task, written, before);
   const record = recordAsStored(task, head, written, before?.record);
-  return { head: encodeCanonical({ ...head, outline }), writes, joined: { record, outline, tree: written.tree } };
+  return { head: encodeTaskHead({ ...head, outline }), writes, joined: { record, outline, tree: written.tree } };
 };

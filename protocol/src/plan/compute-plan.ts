@@ -1,5 +1,5 @@
 /**
- * The fields that a compute task adds to a query's plan (rules T1, S6). A subject takes part if it
+ * The program of a plan, and its output (rules T1, S6). A subject takes part if it
  * is eligible and has a record that matches the plan's conditions. The program gives each such
  * subject a row of integers, and the output says how the rows are used.
  */
@@ -118,13 +118,6 @@ export const rowLength = ({ output }: Pick<PlanCompute, 'output'>): number => {
  * The limit on subjects times features that a task leaves in a Vault. They must fit in one message.
  */
 export const MAX_KEPT_VALUES = 2 ** 21;
-type Computing = { readonly compute?: PlanCompute };
-export const featuresToKeep = ({ compute }: Computing): Extract<PlanOutput, { kind: 'features' }> | undefined =>
-  compute?.output.kind === 'features' ? compute.output : undefined;
-
-/** Whether the plan selects an audience by a noised threshold (docs/design/models.md, "Selecting the top scores"). */
-export const hasThreshold = ({ compute }: Computing): boolean =>
-  compute?.output.kind === 'audience' && compute.output.bestPerMillion !== undefined;
 
 export const trainingOf = (compute: PlanCompute | undefined): PlanTraining | undefined =>
   compute?.program.kind === 'training' ? compute.program.training : compute?.training;

@@ -3,8 +3,6 @@
  */
 export {
   featuresOf,
-  featuresToKeep,
-  hasThreshold,
   keptColumn,
   PlanCompute,
   PlanInput,
@@ -15,6 +13,7 @@ export {
   trainingOf,
   type BuiltInProgram,
 } from './compute-plan.ts';
+export { decodePlan, encodePlan, planDigest, storedPlan, StoredPlan, withStoredPlan } from './encoding.ts';
 export type { Measured } from './fits/estimator.ts';
 export { hessianError } from './fits/numerics.ts';
 export {
@@ -75,6 +74,8 @@ export { ModelState, type ModelFinding, type ModelQuality } from './models/state
 export { acceptsModel, isTrainable, roundOf, roundRho, roundSums, trainingStep } from './models/training.ts';
 export { treesOf, type Tree } from './models/legacy/trees.ts';
 export {
+  cellLabels,
+  cellsPerSubjectOf,
   MAX_OUTPUT_VALUES,
   outputLength,
   outputParts,
@@ -93,25 +94,37 @@ export {
   thresholdEpsilon,
   vectorVariance,
 } from './output-noise.ts';
-export { planOfVault, type JoinedVault } from './join.ts';
+export type { JoinedVault, PlanJoin } from './join.ts';
+export type { PlanWhere } from './predicate.ts';
 export { PersonGuard, unguardedScratch, type OnFailure, type Scratch } from './person-guard.ts';
 export {
+  audienceOf,
+  computeOf,
   domainsRead,
-  encodePlan,
+  featuresToKeep,
+  hasThreshold,
+  joinOf,
   keepsInVault,
   linkedSources,
   MAX_CELLS,
+  measuresOf,
   Plan,
-  planDigest,
+  planKinds,
   PlanMeasure,
+  planOfVault,
   PlanPredicate,
   RECORD_CAP,
   reportOf,
+  runsProgram,
   sourcesRead,
+  sqlOf,
   tablesLinked,
   tablesRead,
   tablesUsed,
   withRecordCap,
+  type PlanOf,
+  type ProgramPlan,
+  type QueryPlan,
 } from './plan.ts';
 export { encodeVector, signed, sized, unsigned } from './programs/binary.ts';
 export { ClippedSum, euclideanNorm, writeRow } from './programs/clipped-sum.ts';

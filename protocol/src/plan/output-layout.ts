@@ -9,7 +9,7 @@
 import { MAX_SQL_OUTPUT_VALUES, outputVectors } from '../sql/layout.ts';
 import type { NoisedPlan } from '../sql/mechanism.ts';
 import type { PlanVector } from './compute-plan.ts';
-import { reportOf, type Plan, type PlanMeasure } from './plan.ts';
+import { computeOf, measuresOf, reportOf, type Plan, type PlanMeasure } from './plan.ts';
 
 /**
  * The most numbers in one output: those of the largest SQL report, and one count of the people
@@ -17,16 +17,23 @@ import { reportOf, type Plan, type PlanMeasure } from './plan.ts';
  */
 export const MAX_OUTPUT_VALUES = MAX_SQL_OUTPUT_VALUES + 1;
 
-type Shape = Pick<Plan, 'group' | 'measures' | 'compute' | 'sql' | 'recordCap'>;
-
 /** Returns the plan's report with all that decides the layout and the noise of its output. */
-export const reportLayoutOf = (plan: Pick<Plan, 'sql' | 'recordCap'>): NoisedPlan | undefined => {
+export const reportLayoutOf = (plan: Plan): NoisedPlan | undefined => {
   const report = reportOf(plan);
   return report && { ...report, recordCap: plan.recordCap };
 };
 
-export const vectorOf = ({ compute }: Pick<Plan, 'compute'>): PlanVector | undefined =>
-  compute?.output.kind === 'vector' ? compute.output : undefined;
+export const vectorOf = (plan: Plan): PlanVector | undefined => {
+  const output = computeOf(plan)?.output;
+  return output?.kind === 'vector' ? output : undefined;
+};
+
+/** The labels of a result's cells. Only a query divides its people into several. */
+export const cellLabels = (plan: Plan): readonly string[] =>
+  plan.kind === 'query' ? plan.group.cells.map(({ label }) => label) : ['all'];
+
+/** The number of these cells that a subject may enter (S8). */
+export const cellsPerSubjectOf = (plan: Plan): number => (plan.kind === 'query' ? plan.cellsPerSubject : 1);
 
 export interface OutputPart {
   /** The part with the counts has neither a measure nor a vector. */
@@ -41,17 +48,16 @@ export interface OutputPart {
 const widthOf = (measure: PlanMeasure): number => (measure.kind === 'quantile' ? measure.grid.length : 1);
 
 /** Returns the parts in output order, counts first. A round of training has only its vector. */
-export const outputParts = (plan: Shape): readonly OutputPart[] => {
+export const outputParts = (plan: Plan): readonly OutputPart[] => {
   const report = reportLayoutOf(plan);
   if (report) return outputVectors(report).map(({ offset, size }) => ({ offset, width: 1, length: size }));
-  const { group, measures = [] } = plan;
   const vector = vectorOf(plan);
   const sums = vector && { vector, width: vector.length, length: vector.length };
-  if (sums && plan.compute?.round) return [{ ...sums, offset: 0 }];
-  const cells = group.cells.length;
+  if (sums && computeOf(plan)?.round) return [{ ...sums, offset: 0 }];
+  const cells = cellLabels(plan).length;
   let offset = cells;
   const parts: OutputPart[] = [{ offset: 0, width: 1, length: cells }];
-  for (const measure of measures) {
+  for (const measure of measuresOf(plan) ?? []) {
     const width = widthOf(measure);
     parts.push({ measure, offset, width, length: cells * width });
     offset += cells * width;
@@ -59,4 +65,4 @@ export const outputParts = (plan: Shape): readonly OutputPart[] => {
   return sums ? [...parts, { ...sums, offset }] : parts;
 };
 
-export const outputLength = (plan: Shape): number => outputParts(plan).reduce((sum, { length }) => sum + length, 0);
+export const outputLength = (plan: Plan): number => outputParts(plan).reduce((sum, { length }) => sum + length, 0);

@@ -2,9 +2,10 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { rhoOfEpsilon } from '../core/amounts.ts';
 import { outputLength } from './output-layout.ts';
-import type { Plan, PlanMeasure } from './plan.ts';
+import type { PlanMeasure, QueryPlan } from './plan.ts';
 import { noiseCells } from '../testing/privacy/noise.ts';
 import { epsilonShare, histogramVariance, measureScale, noiseOutput, rhoOfParts } from './output-noise.ts';
+import { aQueryPlan } from '../testing/plans.ts';
 
 const seed = new Uint8Array(32).fill(5);
 const sum: PlanMeasure = { kind: 'sum', column: 'c', low: -20, high: 10_000 };
@@ -14,13 +15,13 @@ const median: PlanMeasure = {
   rank: { numerator: 1, denominator: 2 },
   grid: [0, 10, 20],
 };
-type Noised = Pick<Plan, 'group' | 'measures' | 'cellsPerSubject' | 'epsilon'>;
-const plan = (measures: PlanMeasure[] | undefined, cellsPerSubject = 1, epsilon = 600_000n): Noised => ({
-  group: { column: 'g', cells: [{ label: 'a', values: ['1'] }, { label: 'b' }] },
-  ...(measures && { measures }),
-  cellsPerSubject,
-  epsilon,
-});
+const plan = (measures: PlanMeasure[] | undefined, cellsPerSubject = 1, epsilon = 600_000n): QueryPlan =>
+  aQueryPlan({
+    group: { column: 'g', cells: [{ label: 'a', values: ['1'] }, { label: 'b' }] },
+    ...(measures && { measures }),
+    cellsPerSubject,
+    epsilon,
+  });
 
 describe('B7: epsilon is shared', () => {
   test.each`
@@ -62,7 +63,7 @@ describe('B7: the scale of each part', () => {
 });
 
 describe('B6: noise by place', () => {
-  const exact = (of: Noised): bigint[] => Array.from({ length: outputLength(of) }, (_, i) => BigInt(100 * i));
+  const exact = (of: QueryPlan): bigint[] => Array.from({ length: outputLength(of) }, (_, i) => BigInt(100 * i));
   test('counts alone have the noise they always had', () => {
     const of = plan(undefined);
     expect(noiseOutput(seed, exact(of), of)).toEqual(noiseCells(seed, exact(of), 1, 600_000n));

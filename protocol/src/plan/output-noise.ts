@@ -13,15 +13,16 @@
 import { addSqlNoise } from '../sql/mechanism.ts';
 import { rhoOfEpsilon, type MicroEpsilon, type MicroRho } from '../core/amounts.ts';
 import { discreteLaplace, queryScale, sumScale, type Scale } from '../privacy/laplace.ts';
-import { outputParts, reportLayoutOf, vectorOf, type OutputPart } from './output-layout.ts';
-import { hasThreshold, type PlanVector } from './compute-plan.ts';
-import type { Plan, PlanMeasure } from './plan.ts';
+import { cellsPerSubjectOf, outputParts, reportLayoutOf, vectorOf, type OutputPart } from './output-layout.ts';
+import type { PlanVector } from './compute-plan.ts';
+import { hasThreshold, type Plan, type PlanMeasure, type QueryPlan } from './plan.ts';
 import { gaussianVariance, integerSqrt, noiseVector, type Variance } from '../privacy/gaussian.ts';
 import { fastGaussian } from '../privacy/fast-gaussian.ts';
 
-type Noised = Pick<Plan, 'group' | 'measures' | 'cellsPerSubject' | 'epsilon' | 'compute' | 'sql' | 'recordCap'>;
+type QueryBudget = Pick<QueryPlan, 'epsilon' | 'measures'>;
+type QueryNoise = QueryBudget & Pick<QueryPlan, 'cellsPerSubject'>;
 
-interface EpsilonSplit extends Pick<Plan, 'epsilon' | 'measures'> {
+interface EpsilonSplit extends QueryBudget {
   /** Present if the output has a vector. */
   readonly vector?: object | undefined;
   /** Whether the plan selects an audience by a noised threshold. */
@@ -39,18 +40,17 @@ export const epsilonShare = ({ epsilon, measures = [], vector, threshold }: Epsi
 };
 
 /** Epsilon of a plan's counts, in millionths. */
-export const countEpsilon = (plan: Pick<Plan, 'epsilon' | 'measures' | 'compute'>): MicroEpsilon =>
+export const countEpsilon = (plan: Plan): MicroEpsilon =>
   epsilonShare({ ...plan, vector: vectorOf(plan), threshold: hasThreshold(plan) });
 
 /**
  * Epsilon of an audience's threshold, in millionths. An epsilon costs rho = epsilon^2 / 2. So the
  * count, at half the epsilon, costs a quarter of the plan's rho, and the threshold takes the rest.
  */
-export const thresholdEpsilon = (plan: Pick<Plan, 'epsilon' | 'compute'>): bigint =>
-  integerSqrt(plan.epsilon ** 2n - countEpsilon(plan) ** 2n);
+export const thresholdEpsilon = (plan: Plan): bigint => integerSqrt(plan.epsilon ** 2n - countEpsilon(plan) ** 2n);
 
 /** Returns the cost of all parts together. A histogram is charged as if it were pure epsilon-DP. */
-export const rhoOfParts = (plan: Pick<Plan, 'epsilon' | 'measures'>): MicroRho => {
+export const rhoOfParts = (plan: QueryBudget): MicroRho => {
   const partCount = 1 + (plan.measures?.length ?? 0);
   return (BigInt(partCount) * rhoOfEpsilon(epsilonShare(plan))) as MicroRho;
 };
@@ -61,7 +61,7 @@ export const measureBound = ({ low, high }: Additive): bigint =>
   magnitude(low) > magnitude(high) ? magnitude(low) : magnitude(high);
 
 /** Scale of a sum's noise. */
-export const measureScale = (measure: Additive, plan: Pick<Plan, 'cellsPerSubject' | 'epsilon' | 'measures'>): Scale =>
+export const measureScale = (measure: Additive, plan: QueryNoise): Scale =>
   sumScale(measureBound(measure) * BigInt(plan.cellsPerSubject), epsilonShare(plan));
 
 /** Variance of Gaussian noise where a subject adds at most `bound` to each of its cells. */
@@ -79,7 +79,7 @@ export const vectorVariance = ({ bound, microRho }: Pick<PlanVector, 'bound' | '
   atLeastOne(gaussianVariance(BigInt(bound), microRho));
 
 /** Variance of each bin's noise. */
-export const histogramVariance = (plan: Pick<Plan, 'cellsPerSubject' | 'epsilon' | 'measures'>): Variance =>
+export const histogramVariance = (plan: QueryNoise): Variance =>
   atLeastOne(cellsVariance(1n, plan.cellsPerSubject, epsilonShare(plan)));
 
 const addLaplaceNoise = (seed: Uint8Array, values: readonly bigint[], offset: number, scale: Scale): bigint[] =>
@@ -89,11 +89,12 @@ const noisePart = (
   seed: Uint8Array,
   values: readonly bigint[],
   { measure, vector, offset }: OutputPart,
-  plan: Noised,
+  plan: Plan,
 ): bigint[] => {
   if (vector)
     return fastGaussian(seed, offset, values.length, vectorVariance(vector)).map((noise, i) => values[i]! + noise);
-  if (!measure) return addLaplaceNoise(seed, values, offset, queryScale(plan.cellsPerSubject, countEpsilon(plan)));
+  if (!measure || plan.kind !== 'query')
+    return addLaplaceNoise(seed, values, offset, queryScale(cellsPerSubjectOf(plan), countEpsilon(plan)));
   if (measure.kind === 'quantile') return noiseVector(seed, offset, values, histogramVariance(plan));
   return addLaplaceNoise(seed, values, offset, measureScale(measure, plan));
 };
@@ -103,7 +104,7 @@ const noisePart = (
  * Throws RangeError if the length does not match the plan or the sampler does not support a scale.
  * `resolveQuery` never produces such a scale.
  */
-export const noiseOutput = (seed: Uint8Array, exact: readonly bigint[], plan: Noised): bigint[] => {
+export const noiseOutput = (seed: Uint8Array, exact: readonly bigint[], plan: Plan): bigint[] => {
   const parts = outputParts(plan);
   const last = parts.at(-1)!;
   if (exact.length !== last.offset + last.length) throw new RangeError('not the numbers of the plan');

@@ -1,17 +1,17 @@
 /**
- * The resolved plan of a query (rule S6). It holds everything that an executor needs, in canonical
- * terms and without the names of query attributes. It has one digest.
+ * The resolved plan of a task (rule S6). It holds everything that an executor needs, in canonical
+ * terms and without the names of query attributes. Its `kind` says which job the executor runs.
+ * `encoding.ts` has its bytes and its digest.
  */
-import { isJoin, ResolvedJoin } from '../sql/join/plan.ts';
-import { givesRows, ResolvedRows } from '../sql/rows-plan.ts';
+import { ResolvedJoin } from '../sql/join/plan.ts';
+import { ResolvedRows } from '../sql/rows-plan.ts';
 import { ResolvedSql } from '../sql/sources.ts';
 import type { LinkPath } from '../sql/tables.ts';
 import * as z from 'zod';
-import { encodeCanonical } from '../core/encoding/canonical.ts';
-import { digest, type Digest } from '../core/encoding/hash.ts';
 import { PlanWhere } from './predicate.ts';
-import { PlanCompute } from './compute-plan.ts';
-import { PlanJoin, planOfVault } from './join.ts';
+import { PlanCompute, type PlanOutput } from './compute-plan.ts';
+import { PlanJoin } from './join.ts';
+import { withVaultTerm } from './fits/weighted/vault-term.ts';
 import { usages } from '../governance/policy.ts';
 
 export { PlanPredicate } from './predicate.ts';
@@ -40,8 +40,9 @@ export const PlanMeasure = z.discriminatedUnion('kind', [
     grid: z.array(total).min(2).max(64),
   }),
 ]);
-/** All conditions in `where` must hold. A condition holds if any of its alternatives does. */
-export const Plan = z.strictObject({
+
+/** The fields that plans of all kinds have. */
+const PlanTerms = z.strictObject({
   domain: z.string().max(100),
   usage: z.enum(usages),
   /**
@@ -55,42 +56,6 @@ export const Plan = z.strictObject({
     .exactOptional(),
   /** The only Vault that may be asked, if the query uses that Vault's own attributes (S3). */
   vault: z.string().max(128).exactOptional(),
-  /** The Vaults whose people are matched. Each reads a domain of its own (`planOfVault`). */
-  join: PlanJoin.exactOptional(),
-  count: z.literal('subjects'),
-  where: PlanWhere,
-  /**
-   * The cells in order. A cell without `values` takes all other values. An ungrouped query has no
-   * column and one cell named "all".
-   */
-  group: z.strictObject({
-    column: column.optional(),
-    cells: z
-      .array(z.strictObject({ label: z.string().max(64), values: z.array(z.string().max(128)).max(500).optional() }))
-      .min(1)
-      .max(MAX_CELLS),
-  }),
-  /**
-   * Measures in addition to the counts. Epsilon is split equally among the counts and the measures
-   * (`epsilonShare`).
-   */
-  measures: z.array(PlanMeasure).min(1).max(4).exactOptional(),
-  /**
-   * The Vault keeps the subjects that entered a cell for this long. Only its operator can activate
-   * them (T1).
-   */
-  audience: z.strictObject({ expiresSeconds: z.int().min(1) }).exactOptional(),
-  /** For class compute, the program that processes each subject's records, and its output. */
-  compute: PlanCompute.exactOptional(),
-  /**
-   * A SQL report, or the rows that `compute` takes. Both have conditions of their own, so `where`
-   * is then empty, and `group` one cell.
-   */
-  sql: z.union([ResolvedSql, ResolvedJoin, ResolvedRows]).exactOptional(),
-  /**
-   * The number k of cells that a subject may enter (S8). The noise scale is k * bound / epsilon.
-   */
-  cellsPerSubject: z.int().min(1).max(100),
   epsilon: z.bigint().min(1n),
   microRho: z.bigint().min(1n),
   /**
@@ -117,24 +82,107 @@ export const Plan = z.strictObject({
    */
   priceFactor: z.int().min(2).exactOptional(),
 });
+export type PlanTerms = z.infer<typeof PlanTerms>;
+
+/** The Vault keeps the selected subjects for this long. Only its operator can activate them (T1). */
+const audience = z.strictObject({ expiresSeconds: z.int().min(1) }).exactOptional();
+
+export const planKinds = {
+  /** A SQL report. */
+  report: PlanTerms.extend({ kind: z.literal('report'), sql: ResolvedSql }),
+  /** A SQL report over people who are matched across Vaults. Each reads a domain of its own (`planOfVault`). */
+  join: PlanTerms.extend({ kind: z.literal('join'), sql: ResolvedJoin, join: PlanJoin }),
+  /** A built-in program over the row that SQL gives each person, as for a fit or an audience. */
+  rows: PlanTerms.extend({ kind: z.literal('rows'), sql: ResolvedRows, compute: PlanCompute, audience }),
+  /** A built-in program or a submitter's module over each person's records that meet `where`. */
+  compute: PlanTerms.extend({ kind: z.literal('compute'), where: PlanWhere, compute: PlanCompute, audience }),
+  /** A `spec.query`, which counts the subjects that have records in each cell. */
+  query: PlanTerms.extend({
+    kind: z.literal('query'),
+    where: PlanWhere,
+    /**
+     * The cells in order. A cell without `values` takes all other values. An ungrouped query has no
+     * column and one cell named "all".
+     */
+    group: z.strictObject({
+      column: column.optional(),
+      cells: z
+        .array(z.strictObject({ label: z.string().max(64), values: z.array(z.string().max(128)).max(500).optional() }))
+        .min(1)
+        .max(MAX_CELLS),
+    }),
+    /**
+     * Measures in addition to the counts. Epsilon is split equally among the counts and the measures
+     * (`epsilonShare`).
+     */
+    measures: z.array(PlanMeasure).min(1).max(4).exactOptional(),
+    /** The number k of cells that a subject may enter (S8). The noise scale is k * bound / epsilon. */
+    cellsPerSubject: z.int().min(1).max(100),
+    audience,
+  }),
+};
+export const Plan = z.discriminatedUnion('kind', [
+  planKinds.report,
+  planKinds.join,
+  planKinds.rows,
+  planKinds.compute,
+  planKinds.query,
+]);
 export type Plan = z.infer<typeof Plan>;
+export type PlanOf<Kind extends Plan['kind']> = Extract<Plan, { kind: Kind }>;
+export type QueryPlan = PlanOf<'query'>;
+/** A plan that runs a program for each person. */
+export type ProgramPlan = PlanOf<'rows' | 'compute'>;
 export type PlanMeasure = z.infer<typeof PlanMeasure>;
+
+export const runsProgram = (plan: Plan | undefined): plan is ProgramPlan =>
+  plan?.kind === 'rows' || plan?.kind === 'compute';
+
+/** The program of a plan that runs one, with its output. */
+export const computeOf = (plan: Plan | undefined): PlanCompute | undefined =>
+  runsProgram(plan) ? plan.compute : undefined;
+
+/** The matched Vaults of a join. */
+export const joinOf = (plan: Plan | undefined): PlanJoin | undefined => (plan?.kind === 'join' ? plan.join : undefined);
+
+/** The SQL of a plan whose output is a report's numbers. */
+export const reportOf = (plan: Plan): ResolvedSql | ResolvedJoin | undefined =>
+  plan.kind === 'report' || plan.kind === 'join' ? plan.sql : undefined;
+
+/** The SQL of a report, of a join, or of the rows that a program takes. */
+export const sqlOf = (plan: Plan): ResolvedSql | ResolvedJoin | ResolvedRows | undefined =>
+  plan.kind === 'rows' ? plan.sql : reportOf(plan);
+
+/** The terms on which a Vault keeps the people whom a query or a program selects. */
+export const audienceOf = (plan: Plan | undefined): QueryPlan['audience'] =>
+  plan?.kind === 'query' || runsProgram(plan) ? plan.audience : undefined;
+
+export const measuresOf = (plan: Plan | undefined): QueryPlan['measures'] =>
+  plan?.kind === 'query' ? plan.measures : undefined;
 
 /** The value of `Plan.recordCap`. Another number would need another version of the protocol. */
 export const RECORD_CAP = 100_000;
 export const withRecordCap = (plan: Plan): Plan => ({ ...plan, recordCap: RECORD_CAP });
 
-/** Returns the plan's SQL, unless that SQL only supplies the rows for `compute`. */
-export const reportOf = ({ sql }: Pick<Plan, 'sql'>): ResolvedSql | ResolvedJoin | undefined =>
-  sql && !givesRows(sql) ? sql : undefined;
+/**
+ * Returns the plan with the domain that this Vault reads, offers and is charged in (rule J1). Only the
+ * Vaults of a join differ in that, and those of a fit can differ in one term.
+ * The result is not the certified plan, so it has no use as such.
+ */
+export const planOfVault = (plan: Plan, vault: string): Plan => {
+  if (plan.kind === 'rows') return { ...plan, sql: withVaultTerm(plan.sql, plan.compute, vault) };
+  const side = joinOf(plan)?.vaults.find((joined) => joined.vault === vault);
+  return side ? { ...plan, domain: side.domain } : plan;
+};
 
-type Reading = Pick<Plan, 'domain' | 'sql'>;
-/** Returns the plan's SQL, or for a join across Vaults, the side that reads the plan's domain. */
-const partOf = ({ domain, sql }: Reading) =>
-  sql && isJoin(sql) ? sql.sides.find((side) => side.domain === domain) : sql;
+/** Returns the SQL that one Vault runs. Of a join, that is the side that reads the plan's domain. */
+const partOf = (plan: Plan) => {
+  if (plan.kind === 'join') return plan.sql.sides.find((side) => side.domain === plan.domain);
+  return plan.kind === 'report' || plan.kind === 'rows' ? plan.sql : undefined;
+};
 
 /** Returns the tables whose records the plan reads, its domain first (docs/design/plans.md, "Several tables"). */
-export const tablesRead = (plan: Reading): readonly [string, ...string[]] => [
+export const tablesRead = (plan: Plan): readonly [string, ...string[]] => [
   plan.domain,
   ...(partOf(plan)?.tables ?? []),
 ];
@@ -143,14 +191,14 @@ export const tablesRead = (plan: Reading): readonly [string, ...string[]] => [
  * Returns the sources of the columns that the plan's SQL scans. A slice of a join gets the plan
  * with its own side's domain.
  */
-export const sourcesRead = (plan: Reading): ResolvedSql['sources'] => partOf(plan)?.sources ?? [];
+export const sourcesRead = (plan: Plan): ResolvedSql['sources'] => partOf(plan)?.sources ?? [];
 
 /** Returns the chain of foreign keys for each column that the SQL reads from a linked table. */
-export const linkedSources = (plan: Reading): readonly LinkPath[] =>
+export const linkedSources = (plan: Plan): readonly LinkPath[] =>
   sourcesRead(plan).flatMap(({ linked }) => linked ?? []);
 
 /** Returns the tables without people that the plan reads. They are offered, but never charged. */
-export const tablesLinked = (plan: Reading): readonly string[] => [
+export const tablesLinked = (plan: Plan): readonly string[] => [
   ...new Set(linkedSources(plan).flatMap(({ steps }) => steps.map(({ table }) => table))),
 ];
 
@@ -164,17 +212,25 @@ export const tablesUsed = (plan: Plan, vault: string): string[] => {
  * Returns every domain that the plan reads, its own first. A Vault must offer each (C1), and each
  * one's odometer is charged (B4).
  */
-export const domainsRead = (plan: Pick<Plan, 'domain' | 'crossed' | 'sql'>): readonly [string, ...string[]] => {
+export const domainsRead = (plan: Plan): readonly [string, ...string[]] => {
   const [domain, ...tables] = tablesRead(plan);
   const crossed = (plan.crossed ?? []).map((of) => of.domain);
   return [domain, ...new Set([...tables, ...crossed].filter((other) => other !== domain))];
 };
 
-export const encodePlan = (plan: Plan): Uint8Array => encodeCanonical(plan);
-export const planDigest = (plan: Plan): Digest<'plan'> => digest('plan', encodePlan(plan));
-
 /**
  * Whether a slice leaves an audience or features in its Vault. Its evidence then commits to them.
  */
-export const keepsInVault = ({ audience, compute }: Pick<Plan, 'audience' | 'compute'>): boolean =>
-  audience !== undefined || compute?.output.kind === 'features';
+export const keepsInVault = (plan: Plan): boolean =>
+  audienceOf(plan) !== undefined || featuresToKeep(plan) !== undefined;
+
+export const featuresToKeep = (plan: Plan): Extract<PlanOutput, { kind: 'features' }> | undefined => {
+  const output = computeOf(plan)?.output;
+  return output?.kind === 'features' ? output : undefined;
+};
+
+/** Whether the plan selects an audience by a noised threshold (docs/design/models.md, "Selecting the top scores"). */
+export const hasThreshold = (plan: Plan): boolean => {
+  const output = computeOf(plan)?.output;
+  return output?.kind === 'audience' && output.bestPerMillion !== undefined;
+};

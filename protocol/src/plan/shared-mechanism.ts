@@ -16,7 +16,7 @@ import { fastGaussian } from '../privacy/fast-gaussian.ts';
 import { gaussianVariance, type Variance } from '../privacy/gaussian.ts';
 import { ceilDivide } from '../privacy/interval-arithmetic.ts';
 import { noisedVectors } from '../sql/mechanism.ts';
-import { outputLength, outputParts, reportLayoutOf } from './output-layout.ts';
+import { cellsPerSubjectOf, outputLength, outputParts, reportLayoutOf } from './output-layout.ts';
 import { cellsVariance, countEpsilon, epsilonShare, measureBound, noiseOutput } from './output-noise.ts';
 import type { Plan } from './plan.ts';
 
@@ -50,7 +50,7 @@ const wholeVariances = (plan: Plan): readonly (Run & { readonly variance: Varian
     if (vector) return { offset, length, variance: gaussianVariance(BigInt(vector.bound), vector.microRho) };
     const bound = !measure || measure.kind === 'quantile' ? 1n : measureBound(measure);
     const epsilon = measure ? epsilonShare(plan) : countEpsilon(plan);
-    return { offset, length, variance: cellsVariance(bound, plan.cellsPerSubject, epsilon) };
+    return { offset, length, variance: cellsVariance(bound, cellsPerSubjectOf(plan), epsilon) };
   });
 };
 

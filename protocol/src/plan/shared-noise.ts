@@ -9,7 +9,7 @@ import type { Policy } from '../governance/policy.ts';
 import { sideOf } from '../governance/side.ts';
 import type { Variance } from '../privacy/gaussian.ts';
 import { trainingOf } from './compute-plan.ts';
-import { keepsInVault, type Plan } from './plan.ts';
+import { computeOf, keepsInVault, type Plan } from './plan.ts';
 
 export interface NoiseAdder {
   readonly vault: string;
@@ -22,7 +22,8 @@ interface Asked<V> {
   readonly submitter: string | undefined;
   readonly affiliation?: string | undefined;
 }
-type Shareable = Pick<Plan, 'overlapBound' | 'audience' | 'compute' | 'join'>;
+/** A report that is not resolved yet gives only its overlap bound. */
+type Shareable = Plan | Pick<Plan, 'overlapBound'>;
 
 /**
  * Whether the Vault agrees to share noise under this policy. A Vault has the last word on how many
@@ -62,9 +63,11 @@ export const sharedNoiseOf = (
   { privacy }: Policy,
   version = NEWEST_PROTOCOL,
 ): Plan['sharedNoise'] => {
-  if (privacy.colludingEnterprises === undefined || keepsInVault(plan) || plan.join) return undefined;
+  const resolved = 'kind' in plan ? plan : undefined;
+  if (resolved && (keepsInVault(resolved) || resolved.kind === 'join')) return undefined;
+  if (privacy.colludingEnterprises === undefined) return undefined;
   // Each operator in a training can read the model, and subtract its own noise without any ally.
-  const observers = trainingOf(plan.compute) && versionHas(version, 'submittersSide') ? 1 : 0;
+  const observers = trainingOf(computeOf(resolved)) && versionHas(version, 'submittersSide') ? 1 : 0;
   const honest = honestVaults(asked, Math.max(privacy.colludingEnterprises, observers));
   const whole = asked.vaults.filter((vault) => !vault.sharesNoise).map(({ vault }) => vault);
   if (honest <= plan.overlapBound || whole.length === asked.vaults.length) return undefined;

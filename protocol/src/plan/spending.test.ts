@@ -19,6 +19,7 @@ import {
   roundCommand,
 } from '../testing/rounds.ts';
 import { aTask, type TaskBuilder } from '../testing/task.ts';
+import { computeOf } from './plan.ts';
 
 const features = [{ name: 'visits', kind: 'count' as const, most: 5 }];
 test.each<[string, TaskBuilder, number, string]>([
@@ -46,7 +47,7 @@ if (LONG_RUN)
     const world = aWorldForTraining(aGenesis({ catalogue: aCatalogueOfItems() }));
     const parent = world.submit(aRecommendationTask({ rounds: 1 }).epsilon('1'));
     const plan = world.task(world.submit(roundCommand(world, parent))).plan!;
-    const sums = roundSums(trainingOf(plan.compute)!, 0, []);
+    const sums = roundSums(trainingOf(computeOf(plan))!, 0, []);
     sums.add([1, 1, 1]);
     const ann = sums.total();
     const along = (exact: readonly bigint[], side: number): number[] =>

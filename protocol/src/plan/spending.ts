@@ -1,7 +1,6 @@
 /** The privacy that a plan spends (rule B7). */
-import { hasThreshold } from './compute-plan.ts';
 import { outputParts } from './output-layout.ts';
-import { reportOf, type Plan } from './plan.ts';
+import { hasThreshold, reportOf, type Plan } from './plan.ts';
 import { type Spending } from '../privacy/privacy-loss.ts';
 
 const hasOnlyLaplaceNoise = (plan: Plan): boolean => {

@@ -5,6 +5,7 @@ import { rhoOfEpsilon } from '../core/amounts.ts';
 import { hex } from '../core/encoding/bytes.ts';
 import { selectBest, selectionSeed, TIE_BITS, tieBreakersOf, type Candidates } from './noised-threshold.ts';
 import { countEpsilon, thresholdEpsilon } from '../plan/output-noise.ts';
+import { somePlanTerms } from '../testing/plans.ts';
 
 const seedOf = (run: number) => hash('sha256', `seed ${run}`, 'buffer');
 const candidatesOf = (scores: readonly number[], parts = scores.map(() => 1)): Candidates => ({
@@ -14,7 +15,9 @@ const candidatesOf = (scores: readonly number[], parts = scores.map(() => 1)): C
 });
 const sizeOf = (members: Uint8Array) => members.reduce((sum, member) => sum + member, 0);
 const planAt = (epsilon: bigint): Parameters<typeof thresholdEpsilon>[0] => ({
-  epsilon,
+  ...somePlanTerms({ epsilon }),
+  kind: 'compute',
+  where: [],
   compute: { program: { kind: 'features', features: [] }, output: { kind: 'audience', bestPerMillion: 1 } },
 });
 

@@ -12,6 +12,7 @@ import { epsilonLowerBound } from '../testing/privacy/least-epsilon.ts';
 import { epsilonOfRho } from './accounting.ts';
 import { discreteGaussian, gaussianVariance } from './gaussian.ts';
 import { noiseOutput } from '../plan/output-noise.ts';
+import { aQueryPlan } from '../testing/plans.ts';
 
 const RUNS = 6_000;
 /** The two inputs use independent seeds. */
@@ -97,7 +98,7 @@ if (LONG_RUN)
 
 test('B7: counts and sums of one output together lose no more than the epsilon that they share', () => {
   const sum = { kind: 'sum', column: 'c', low: 0, high: 9 } as const;
-  const plan = { group: { cells: [{ label: 'all' }] }, measures: [sum], cellsPerSubject: 1, epsilon: 2n * MICRO };
+  const plan = aQueryPlan({ measures: [sum], epsilon: 2n * MICRO });
   // Combines count and clipped total into the statistic that best detects the last subject.
   const together =
     (of: typeof plan): Mechanism =>
@@ -137,12 +138,16 @@ if (LONG_RUN)
       (seed, input) => {
         const bins = [input.filter((v) => v < 5), input.filter((v) => v >= 5)].map(({ length }) => BigInt(length));
         const exact = [...cells.map(() => BigInt(input.length)), ...cells.flatMap(() => bins)];
-        const noised = noiseOutput(seed, exact, {
-          group: { cells },
-          measures: [median],
-          cellsPerSubject,
-          epsilon: 2n * MICRO,
-        });
+        const noised = noiseOutput(
+          seed,
+          exact,
+          aQueryPlan({
+            group: { cells },
+            measures: [median],
+            cellsPerSubject,
+            epsilon: 2n * MICRO,
+          }),
+        );
         const histograms = noised.slice(cells.length);
         return Array.from({ length: RUNS / 2 }, (_, run) =>
           Number(histograms[4 * run + 1]! + histograms[4 * run + 3]!),

@@ -17,6 +17,7 @@ import { aTask } from '../testing/task.ts';
 import { World } from '../testing/world.ts';
 import { isTerminal } from './common/lifecycle.ts';
 import { replayNext, replayStart } from './replay.ts';
+import { Plan } from '../plan/plan.ts';
 
 const folder = join(import.meta.dirname, '../testing');
 
@@ -64,6 +65,14 @@ test.each([
   const { blocks, state, world } = replayed(name);
   expect(blocks).toBe(count);
   expect(hex(state.root())).toBe(root);
+
+  // Today's code reads every stored plan as one of its kinds, and writes it back unchanged.
+  const uids = [...state.map.entries()].flatMap(([key]) => (key.startsWith('task/') ? key.slice('task/'.length) : []));
+  for (const uid of uids) {
+    const task = state.must('task', uid);
+    expect(Plan.optional().parse(task.plan)).toEqual(task.plan);
+    expect(hex(state.put('task', uid, task).root())).toBe(root);
+  }
 
   // Nobody answers after the step, so each open Task must end, unless it waits for the chain or for an owner.
   stepUp(world);

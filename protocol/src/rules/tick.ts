@@ -111,7 +111,7 @@ const onReleaseDeadline = (draft: Draft, task: DispatchedTask, ctx: RuleContext)
 
 /** Times the task out, and names the step that it was waiting for. */
 const onFinalDeadline: OnDeadline<DispatchedTask> = (draft, task, ctx) => {
-  if (task.survivors && task.plan.join)
+  if (task.survivors && task.plan.kind === 'join')
     return timeOut(draft, task, `the joiner at ${aggregatorOf(task)}, or a slice's rows for it`, ctx);
   if (task.survivors) return timeOut(draft, task, `the aggregator ${aggregatorOf(task)}`, ctx);
   if (waitsForPods(task)) return timeOutWithoutPods(draft, task, ctx);

@@ -19,6 +19,7 @@ import { commit, type SliceOutput, type TaskResult } from './evidence.ts';
 import { sliceBlobName } from './slice-messages.ts';
 import type { EnclaveRecord, TaskRecord } from './task-record.ts';
 import { periodOf } from './task-stages.ts';
+import { joinOf } from '../plan/plan.ts';
 
 /** A Vault's rows pass through the masters in at most so many blobs of at most so many bytes. */
 export const MAX_JOIN_CHUNKS = 8;
@@ -69,7 +70,7 @@ const enclaveAt = (task: TaskRecord, step: string): JoinEnclave | undefined => {
 
 /** Returns the enclaves that are to join their rows now, or undefined while one is missing. */
 export const joinSetOf = (task: TaskRecord): JoinSet | undefined => {
-  const vaults = task.plan?.join?.vaults;
+  const vaults = joinOf(task.plan)?.vaults;
   const joiner = vaults && enclaveAt(task, JOIN);
   if (!joiner) return undefined;
   const members = vaults.flatMap((joined) => {

@@ -51,6 +51,7 @@ export const quantileRange = (bins: readonly bigint[], rank: Rank, variance: Var
 
 /** Adds the ranges to a result that was made from these sums. Suppressed cells get none. */
 export const withQuantileRanges = (result: TaskResult, plan: Plan, sums: readonly bigint[]): TaskResult => {
+  if (plan.kind !== 'query') return result;
   const variance = varianceOfSum(histogramVariance(plan), result);
   const parts = outputParts(plan).filter(({ measure }) => measure);
   const quantileRanges = result.cells.map(({ count }, cell) =>

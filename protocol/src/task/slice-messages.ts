@@ -24,7 +24,8 @@ import { Hex, Hex32, Signature } from '../core/schemas.ts';
 import { commit, EnclaveReady, SignedSliceEvidence, SliceOutput, TaskResult } from './evidence.ts';
 import { MAX_KEPT_VALUES } from '../plan/compute-plan.ts';
 import { MAX_OUTPUT_VALUES } from '../plan/output-layout.ts';
-import { encodePlan, Plan } from '../plan/plan.ts';
+import { encodePlan, StoredPlan, withStoredPlan } from '../plan/encoding.ts';
+import type { Plan } from '../plan/plan.ts';
 import { LinkedSegment, SnapshotRange } from './snapshot.ts';
 import { SUBJECT_ID_LIMIT } from './subject-set.ts';
 import { widestResult } from './widest-result.ts';
@@ -51,7 +52,7 @@ const fileBytes = z.int().min(0).max(MAX_FILE_BYTES);
 const countable = {
   envelope: Hex32,
   vault: vaultName,
-  plan: Plan,
+  plan: StoredPlan,
   /**
    * The commitment is the one in the certified answer, unless the Vault has lost that snapshot.
    * `ranges` and `linked` are left out if the enclave has said that it holds them.
@@ -196,7 +197,8 @@ const widestInput = (input: SliceInput): object => {
  * Sealed messages are padded, so their size reveals nothing about the data. Only `SliceOutput` is
  * unpadded. Decoders throw RangeError, SyntaxError or ZodError on any non-canonical encoding.
  */
-export const encodeSliceInput = (input: SliceInput): Uint8Array => encodePadded(input, widestInput(input));
+export const encodeSliceInput = (input: SliceInput): Uint8Array =>
+  encodePadded(withStoredPlan(input), withStoredPlan(widestInput(input)));
 export const decodeSliceInput: (bytes: Uint8Array) => SliceInput = decodePadded(SliceInput);
 export const encodeRangeSum = (signed: SignedRangeSum): Uint8Array =>
   encodePadded(signed, { ...signed, sum: widestOutput(signed.sum) });

@@ -309,7 +309,7 @@ export const aggregateCommand = (
     ...(task.spec.round && {
       next: { model: btoa(task.uid), keys: survivors.map(({ vault }) => ({ vault, key: 'A'.repeat(80) })) },
     }),
-    ...(task.plan?.join
+    ...(task.plan?.kind === 'join'
       ? { joined: digestOf(`joined ${task.uid}`) }
       : task.maskSet && { sum: sumProof(group, task, task.maskSet) }),
   };

@@ -14,6 +14,7 @@ import { aModule } from '@scs/protocol/testing/modules.ts';
 import type { TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { withBestPart } from '@scs/enclave-sidecar/internal/slice/output.ts';
 import { runPlan } from '@scs/executor/internal/run-plan.ts';
+import { ofKind } from '@scs/protocol/testing/plans.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { importSources } from '@scs/vault/testing/import-sources.ts';
 import { TaskFollower } from '@scs/vault/internal/tasks/follower.ts';
@@ -143,10 +144,10 @@ test('T1, C4: kept features serve later tasks of their submitter and usage, are 
   const { uid, members } = await run(byHabit({ below: 3 }));
   expect(members).toEqual(['ann', 'bob']);
 
-  const plan = world.task(uid).plan!;
+  const plan = ofKind('compute', world.task(uid).plan);
   const reading = (other: object) => ({
     ...plan,
-    compute: { ...plan.compute!, kept: { ...plan.compute!.kept!, ...other } },
+    compute: { ...plan.compute, kept: { ...plan.compute.kept!, ...other } },
   });
   for (const other of [
     reading({ submitter: world.address('birch') }),

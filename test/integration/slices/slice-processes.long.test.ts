@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { expect, onTestFinished, test } from 'vitest';
 import { fromHex, type Digest } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
-import { noiseOutput } from '@scs/protocol/plan';
+import { cellsPerSubjectOf, noiseOutput } from '@scs/protocol/plan';
 import { decodeTaskResult, envelopeAad, resultBlobName } from '@scs/protocol/task';
 import { noiseCells } from '@scs/protocol/testing/privacy/noise.ts';
 import { aCatalogueOfNumbers, vaultNames } from '@scs/protocol/testing/genesis.ts';
@@ -123,7 +123,7 @@ test('A2, B7, M5: sidecar and executor count, noise, release; an aggregator seal
     await open(group.resultKey.privateKey, 'task-result', unpackSealed(blob), envelopeAad(envelope!)),
   );
   const noised = vaultNames.map((vault) =>
-    noiseCells(fromHex(group.vaults.get(vault)!.noiseSeed), exact[vault]!, plan!.cellsPerSubject, plan!.epsilon),
+    noiseCells(fromHex(group.vaults.get(vault)!.noiseSeed), exact[vault]!, cellsPerSubjectOf(plan!), plan!.epsilon),
   );
   const sums = [0, 1].map((i) => noised.reduce((sum, cells) => sum + cells[i]!, 0n));
   expect(result.cells.slice(0, 2).map(({ count }) => count)).toEqual(sums);

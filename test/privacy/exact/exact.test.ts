@@ -1,6 +1,14 @@
 /** One person's exact difference against the bound, and the bound against the charge (B7). */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { trainingOf, trainingStep, vectorOf, type FitSpec, type ModelState, type Plan } from '@scs/protocol/plan';
+import {
+  computeOf,
+  trainingOf,
+  trainingStep,
+  vectorOf,
+  type FitSpec,
+  type ModelState,
+  type Plan,
+} from '@scs/protocol/plan';
 import { nextRound, resolveTerms } from '@scs/protocol/rules';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { soak } from '@scs/protocol/testing/long-run.ts';
@@ -91,7 +99,11 @@ test.each([...trainings, ...fits])(
       const hasResiduals = model && task.spec().fit;
       expectWithinCharge(observations, hasResiduals ? 0.2 : 0.6);
       const sums = exact.map((sum) => crowdsFor(task.spec().fit) * sum);
-      model = trainingStep(trainingOf(plan.compute)!, model, { sums, vaults: 1, microRho: vectorOf(plan)!.microRho });
+      model = trainingStep(trainingOf(computeOf(plan))!, model, {
+        sums,
+        vaults: 1,
+        microRho: vectorOf(plan)!.microRho,
+      });
       charged += plan.microRho;
     }
     expect(model?.rounds).toBe(world.task(uid).training!.quotes.length);

@@ -18,11 +18,11 @@ import {
 } from '@scs/protocol/testing/sql/sql-join.ts';
 import { call, column, DOMAIN, integer, scan, sum } from '@scs/protocol/testing/sql/sql.ts';
 import type { TestRecord } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
-import { reportOf } from '@scs/protocol/plan';
 import { exactLoss, leaksIn, type Observation } from '../exact/exact-loss.ts';
 import { certifiedPlan, JoinAudit, type JoinedRecords } from './joins.ts';
 import { sampledLeak } from '../measured-loss.ts';
 import { ANN } from '@scs/executor/testing/people.ts';
+import { ofKind } from '@scs/protocol/testing/plans.ts';
 
 const audit = new JoinAudit();
 afterAll(() => audit[Symbol.asyncDispose]());
@@ -185,10 +185,11 @@ test.each(BY_TEXT)("J3, J5: one side's free text tells no more than Ann pays: %s
   expect(Math.max(...losses.map(Number))).toBeGreaterThan(0.05);
 });
 
-const withoutReplacement = ({ plan, ...seen }: Observation): Observation => ({
-  ...seen,
-  plan: { ...plan, sql: { domain: DOMAIN, relations: [], sources: [], statements: reportOf(plan)!.statements } },
-});
+const withoutReplacement = ({ plan, ...seen }: Observation): Observation => {
+  const { join: _, sql, ...terms } = ofKind('join', plan);
+  const report = { domain: DOMAIN, relations: [], sources: [], statements: sql.statements };
+  return { ...seen, plan: { ...terms, kind: 'report', sql: report } };
+};
 const ofOneVault = (seen: Observation): Observation => ({ ...seen, vaults: seen.vaults.slice(0, 1) });
 
 test.each([

@@ -3,7 +3,7 @@
  * a fork of the log in which no other Task exists, and the masters switch between the forks.
  */
 import { attest } from '@scs/protocol/attestation';
-import { trainingOf, trainingStep, vectorOf, type ModelState } from '@scs/protocol/plan';
+import { computeOf, trainingOf, trainingStep, vectorOf, type ModelState } from '@scs/protocol/plan';
 import { asCertified, identityOf } from '@scs/protocol/rules';
 import { decodeSlicePayload, sealedModelDigest, sliceOutputAad, type TaskRecord } from '@scs/protocol/task';
 import { chipOf, MEASUREMENT } from '@scs/protocol/testing/genesis.ts';
@@ -166,7 +166,7 @@ export class HostileParties {
     this.#certify({ ...record, plan: asCertified(resolved.value.plan, before.plan) });
   }
   #learnModel({ plan, exact }: Computation): void {
-    const training = trainingOf(plan.compute)!;
+    const training = trainingOf(computeOf(plan))!;
     const { number } = this.#record.spec.round!;
     if (number <= this.#models.length || number === training.rounds) return;
     const sums = exact.map((sum) => sum * POPULATION_FACTOR);

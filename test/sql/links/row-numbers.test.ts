@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import type { Plan } from '@scs/protocol/plan';
 import { planOf, scan } from '@scs/protocol/testing/sql/sql.ts';
 import { hopFiles, ROW_FIELD, rowField, tablesOf, valueFile, withLinkedColumns, withSources } from '@scs/protocol/sql';
+import { somePlanTerms } from '@scs/protocol/testing/plans.ts';
 import { recordsTable } from '@scs/vault/internal/store/database/schema.ts';
 import { encodeReadSet } from '@scs/vault/internal/store/snapshots/read-set.ts';
 import { currentBases, snapshotById, type DataSnapshot } from '@scs/vault/internal/store/snapshots/segment-rows.ts';
@@ -16,7 +17,11 @@ import { bring, REPLACE, SHOP } from './shop-vault.ts';
 const reading = (column: string) => {
   const plan = { ...planOf([scan(column)]), domain: 'shop.line' };
   const tables = withLinkedColumns(tablesOf(SHOP.catalogue), [plan]);
-  return { domain: plan.domain, sql: withSources(plan, tables, () => '') } satisfies Partial<Plan>;
+  return {
+    ...somePlanTerms({ domain: plan.domain }),
+    kind: 'report',
+    sql: withSources(plan, tables, () => ''),
+  } satisfies Plan;
 };
 const PRICE = reading('product_id>price');
 const COUNTRY = reading('product_id>supplier_id>country');

@@ -16,6 +16,7 @@ import { reviewRequest, useOfRows } from '@scs/client/sql';
 import type { TermModel, ModelTerm, ModelTree } from '@scs/planner/internal/formats/model-file.ts';
 import { replan } from '@scs/client/internal/sql/replanning.ts';
 import { planFit } from '@scs/planner/internal/fit/plan-fit.ts';
+import { ofKind } from '@scs/protocol/testing/plans.ts';
 import { aHospitalCatalogue, COLUMNS, someRows, writeTable, type TableName } from './hospital.ts';
 
 const catalogue = aHospitalCatalogue();
@@ -195,7 +196,7 @@ const problemsOf = async (spec: TaskSpec): Promise<string[]> => {
 
 test("C5: an audience's text is believed only if its plan follows from it", async () => {
   const task = audienceOf(`SELECT subject FROM (${PEOPLE}) p ORDER BY score(trees) DESC`, '0.1');
-  expect(priceFactorOf(planOf(task).sql!)).toBe(1);
+  expect(priceFactorOf(ofKind('rows', planOf(task)).sql)).toBe(1);
   const spec = task.spec();
   expect(await problemsOf(spec)).toEqual([]);
   expect(await problemsOf({ ...spec, sql: spec.sql!.replace('DESC', 'ASC') })).toHaveLength(2);

@@ -32,6 +32,7 @@ import { loadStateInTurns } from '@scs/operator/internal/master/log/storage/load
 import type { ResultConfigMap } from '@scs/operator/internal/master/projection/results/result-files.ts';
 import { rulesOf } from '@scs/operator/internal/master/rules.ts';
 import { openStorage } from '@scs/operator/internal/master/storage.ts';
+import { withStoredPlan } from '@scs/protocol/plan';
 
 /** `used`, `resident` and `file` are in bytes. */
 export interface YearsSample {
@@ -74,7 +75,7 @@ const withCopies = (before: State, time: number): State => {
   const meta = before.must('meta');
   const { epoch, nextBatch: number } = meta;
   const history = firstTask.history.map((entry) => ({ ...entry, time }));
-  const record = fromUtf8(encodeCanonical({ ...firstTask, epoch, history, batch: number }));
+  const record = fromUtf8(encodeCanonical({ ...withStoredPlan(firstTask), epoch, history, batch: number }));
   const tasks = Array.from({ length: TASKS_PER_BATCH }, (_, i) => `${number}-${i}`.padStart(firstTask.uid.length, '0'));
   let state = before
     .putRaw(batchKey(number), encodeBatch({ ...batch, number }))

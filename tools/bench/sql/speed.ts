@@ -61,13 +61,10 @@ export const planOf = async (text: string, catalogue: Catalogue): Promise<Plan> 
   )!;
   if (isJoin(plan)) throw new Error('A recipe is no join');
   return {
+    kind: 'report',
     domain: plan.domain,
     usage: 'marketing',
-    count: 'subjects',
-    where: [],
-    group: { cells: [{ label: 'all' }] },
     sql: resolvedPlan(catalogue, plan),
-    cellsPerSubject: 1,
     epsilon,
     microRho: rhoOfEpsilon(epsilon),
     minimumResultCardinality: 20,

@@ -20,6 +20,7 @@ import { planOf, scan } from '@scs/protocol/testing/sql/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { noisedVectors, type ResolvedSql } from '@scs/protocol/sql';
 import type { BenchReport } from '../report.ts';
+import { ofKind } from '@scs/protocol/testing/plans.ts';
 
 const QUESTIONS = 25n;
 const VAULTS_PER_PERSON = 3;
@@ -102,11 +103,12 @@ const planFor = ({ isSql, privacy }: Design, vaultCount: number, submitter?: str
  */
 const withManyCells = (plan: Plan): Plan => {
   const cells = Array.from({ length: CELLS }, (_, i) => String(i));
-  if (!plan.sql) return { ...plan, group: { cells: cells.map((label) => ({ label })) } };
+  if (plan.kind === 'query') return { ...plan, group: { cells: cells.map((label) => ({ label })) } };
+  const report = ofKind('report', plan);
   const dimensions = [{ value: { op: 'column', name: 'age_group' }, cells }];
   return {
-    ...plan,
-    sql: { ...plan.sql, statements: [{ ...reportOf(plan)!.statements[0]!, dimensions }] } as ResolvedSql,
+    ...report,
+    sql: { ...report.sql, statements: [{ ...report.sql.statements[0]!, dimensions }] } as ResolvedSql,
   };
 };
 
@@ -125,7 +127,7 @@ const summedNoise = (plan: Plan, vaults: readonly string[], releaseName: string)
 /** The 95th percentile of a count's absolute error. */
 const measuredError = (design: Design, vaultCount: number, samples: number): number => {
   const plan = withManyCells(planFor(design, vaultCount));
-  const fixedPointUnit = plan.sql ? 2 ** noisedVectors(reportOf(plan)!, plan.microRho)[0]!.shift : 1;
+  const fixedPointUnit = plan.kind === 'report' ? 2 ** noisedVectors(reportOf(plan)!, plan.microRho)[0]!.shift : 1;
   const vaults = vaultNames(design.adding ?? vaultCount);
   const errors: number[] = [];
   for (let release = 0; release < Math.ceil(samples / CELLS); release++) {

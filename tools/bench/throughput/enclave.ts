@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { attest, type Attestation, type SimulatedChip } from '@scs/protocol/attestation';
 import type { Command } from '@scs/protocol/log';
-import type { Plan } from '@scs/protocol/plan';
+import { cellLabels, cellsPerSubjectOf, type Plan } from '@scs/protocol/plan';
 import {
   outputCommitment,
   sliceEvidenceDigest,
@@ -23,7 +23,7 @@ import { generateKeys, type EnclaveKeys } from '../../../enclave-sidecar/src/key
 type CommandOf<T extends Command['type']> = Extract<Command, { type: T }>;
 
 /** Cells as an executor would find them; large enough that none is suppressed. */
-const exactCells = (plan: Plan): readonly bigint[] => plan.group.cells.map((_, i) => BigInt(1_000 + 100 * i));
+const exactCells = (plan: Plan): readonly bigint[] => cellLabels(plan).map((_, i) => BigInt(1_000 + 100 * i));
 
 export class FakeEnclave {
   /** The digest of the group's genesis. */
@@ -79,7 +79,7 @@ export class FakeEnclave {
   output(record: TaskRecord): SlicePayload {
     const part = record.parts.find(({ vault }) => vault === this.subject)!;
     const plan = record.plan!;
-    const cells = noiseCells(randomBytes(32), exactCells(plan), plan.cellsPerSubject, plan.epsilon);
+    const cells = noiseCells(randomBytes(32), exactCells(plan), cellsPerSubjectOf(plan), plan.epsilon);
     const output: SliceOutput = { cells, nonce: randomBytes(32).toString('hex'), additive: true };
     const evidence = {
       envelope: record.envelope!,

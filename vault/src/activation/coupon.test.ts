@@ -6,6 +6,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { audienceNonce, type KeptAudience, type SnapshotInput } from '@scs/protocol/task';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
+import { audienceOf } from '@scs/protocol/plan';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { TaskFollower } from '../tasks/follower.ts';
 import { openSlice } from '../tasks/open-slice.ts';
@@ -57,7 +58,7 @@ const activated = (task: string) =>
 
 test('T1: the Vault’s operator reaches who was selected, once the masters decided the release', async () => {
   const { uid, enclave, input } = await opened();
-  expect(input.plan.audience).toEqual({ expiresSeconds: 3600 });
+  expect(audienceOf(input.plan)).toEqual({ expiresSeconds: 3600 });
   const computed = await enclave.compute(uid, input, [3n, 0n, 0n], audience(input, '05'));
   expect(await activated(uid)).toMatchObject({ code: 'AudienceUnknown' });
   expect(await storeAndRelease(computed, context)).toMatchObject({ ok: true });

@@ -40,13 +40,13 @@ const sharesAny = (accepted: readonly string[] | undefined, allowed: readonly st
  * a share of the noise also rely on other members' enclaves, so there every allowed one must be accepted.
  */
 export const enclavesRefusal = (
-  { join, sharedNoise }: Pick<Plan, 'join' | 'sharedNoise'>,
+  { kind, sharedNoise }: Pick<Plan, 'kind' | 'sharedNoise'>,
   { enclave: allowed }: Policy,
   context: ImagesContext & { readonly store: { readonly vault: string } },
 ): Refusal | undefined => {
   const accepted = acceptedEnclaves(context);
   if (!accepted) return undefined;
-  const reliesOnOthers = join !== undefined || (sharedNoise && !sharedNoise.whole?.includes(context.store.vault));
+  const reliesOnOthers = kind === 'join' || (sharedNoise && !sharedNoise.whole?.includes(context.store.vault));
   const hasOwnMeasurement = context.terms?.knowsOwnMeasurement
     ? sharesAny(accepted.measurements, allowed.measurements)
     : allowed.measurements.every((one) => accepted.measurements.includes(one));

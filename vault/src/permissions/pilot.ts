@@ -5,41 +5,43 @@
  * certificates.
  */
 import { isPilot, Policy, type Genesis } from '@scs/protocol/governance';
-import { Plan } from '@scs/protocol/plan';
+import { planKinds } from '@scs/protocol/plan';
 import { TaskSpec, type VaultSpec } from '@scs/protocol/resources';
 import { specProblem } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
 import * as z from 'zod';
 import { refusal, type Refusal } from '../refusal.ts';
 
-/** The allow-list. A field that plans gain later is refused until it is listed here. */
-const PilotPlan = Plan.pick({
+const TERMS = {
+  kind: true,
   domain: true,
   usage: true,
   crossed: true,
   vault: true,
-  count: true,
-  where: true,
-  group: true,
-  measures: true,
-  sql: true,
-  cellsPerSubject: true,
   epsilon: true,
   microRho: true,
   minimumResultCardinality: true,
   overlapBound: true,
   priceFactor: true,
-}).extend({
-  // Without the cap, one person's records could decide whether a slice fails.
-  recordCap: z.int(),
-  compute: z
-    .strictObject({
-      program: z.looseObject({ kind: z.literal('training') }),
-      output: z.looseObject({ kind: z.literal('vector') }),
-      round: z.looseObject({}).optional(),
-    })
-    .optional(),
-});
+} as const;
+/** Without the cap, one person's records could decide whether a slice fails. */
+const capped = { recordCap: z.int() };
+const training = {
+  ...capped,
+  compute: z.strictObject({
+    program: z.looseObject({ kind: z.literal('training') }),
+    output: z.looseObject({ kind: z.literal('vector') }),
+    round: z.looseObject({}).optional(),
+  }),
+};
+
+/** The allow-list. A kind or a field that plans gain later is refused until it is listed here. */
+const PilotPlan = z.discriminatedUnion('kind', [
+  planKinds.report.pick({ ...TERMS, sql: true }).extend(capped),
+  planKinds.query.pick({ ...TERMS, where: true, group: true, measures: true, cellsPerSubject: true }).extend(capped),
+  planKinds.rows.pick({ ...TERMS, sql: true }).extend(training),
+  planKinds.compute.pick({ ...TERMS, where: true }).extend(training),
+]);
 
 /** Outside a pilot the masters check these fields, and the resolution of a plan relies on that. */
 const Certified = z.object({

@@ -1,6 +1,7 @@
 /** C5: the checks that need only a record and a manifest. */
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { sign, utf8 } from '@scs/protocol/core';
+import { joinOf } from '@scs/protocol/plan';
 import { VaultSpec } from '@scs/protocol/resources';
 import { authorizationMessage, type TaskRecord } from '@scs/protocol/task';
 import { computing, offerCompute } from '@scs/protocol/testing/compute.ts';
@@ -116,8 +117,18 @@ test.each<[string, TaskRecord, object, string | undefined]>([
   ['a time that was turned back', admittedAt(0), { until: '2020-01-01' }, 'RuleEnded'],
   ['no time', { ...query, history: [] }, { until: '2020-01-01' }, 'RuleEnded'],
   ['a time in the year 10,000', admittedAt(Date.UTC(10_000, 0)), { until: '2999-01-01' }, 'RuleEnded'],
-  ['kept features', withPlan({ compute: { program: {}, kept: {} } }), { tables: [{ name: DOMAIN }] }, 'RuleForbids'],
-  ['no kept features', withPlan({ compute: { program: {} } }), { tables: [{ name: DOMAIN }] }, undefined],
+  [
+    'kept features',
+    withPlan({ kind: 'compute', compute: { program: {}, kept: {} } }),
+    { tables: [{ name: DOMAIN }] },
+    'RuleForbids',
+  ],
+  [
+    'no kept features',
+    withPlan({ kind: 'compute', compute: { program: {} } }),
+    { tables: [{ name: DOMAIN }] },
+    undefined,
+  ],
 ])('under a rule, a held task with %s', (_, record, rule, code) => {
   expect(heldTaskRefusal(record, record.plan!, ruled(rule))?.code).toBe(code);
 });
@@ -133,7 +144,7 @@ test.each([
 ])('a linked table must be offered as disclosed (%#)', (more, code) => {
   const sql = { domain: DOMAIN, sources: [{ linked: { steps: [{ table: 'retail.shop' }] } }] };
   const context = under({ domains: [offered(DOMAIN), ...more] });
-  expect(heldTaskRefusal(query, withPlan({ sql }).plan!, context)?.code).toBe(code);
+  expect(heldTaskRefusal(query, withPlan({ kind: 'report', sql }).plan!, context)?.code).toBe(code);
 });
 
 test('I1: each task of a training is a round, and no other task is', () => {
@@ -201,7 +212,7 @@ const joining = joiningWorld();
 const join = joining.task(joining.submit(aJoin()));
 
 test('J2: a join must name this Vault, even if all its Vaults are partners', () => {
-  const partners = join.plan!.join!.vaults.map(({ vault }) => vault);
+  const partners = joinOf(join.plan)!.vaults.map(({ vault }) => vault);
   const outsider = { ...under({ matching: matchingOf({ partners }) }), store: { vault: 'alder/other' } };
   expect(joinRefusal(join, outsider)?.code).toBe('PlanMismatch');
 });

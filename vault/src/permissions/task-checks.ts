@@ -9,6 +9,7 @@ import { identifiersOf, ownOfManifest, parseOwnName, type Catalogue } from '@scs
 import { addressOf, equalBytes, instantMs, verifySignature } from '@scs/protocol/core';
 import { chainIdOf, isPilot, type Genesis, type Policy } from '@scs/protocol/governance';
 import {
+  computeOf,
   domainsRead,
   encodePlan,
   planOfVault,
@@ -110,7 +111,8 @@ export const authorizationRefusal = (
 };
 
 /** A submitter's own program runs only if the manifest allows it (C5). */
-const programRefusal = ({ compute }: Plan, { programs }: VaultSpec): Refusal | undefined => {
+const programRefusal = (plan: Plan, { programs }: VaultSpec): Refusal | undefined => {
+  const compute = computeOf(plan);
   if (compute?.program.kind !== 'module') return undefined;
   const { digest } = compute.program;
   if (programs?.allow === 'all' || (programs?.allow === 'listed' && programs.digests?.includes(digest)))
@@ -125,11 +127,8 @@ const programRefusal = ({ compute }: Plan, { programs }: VaultSpec): Refusal | u
  * Returns the part of a plan that this Vault reads. If the manifest takes a join's identifier from
  * another table, `crossed` names that table and column.
  */
-export const readingOf = (
-  plan: Plan,
-  { manifest, store }: TaskCheckContext,
-): Pick<Plan, 'domain' | 'crossed' | 'sql'> => {
-  if (!plan.join) return plan;
+export const readingOf = (plan: Plan, { manifest, store }: TaskCheckContext): Plan => {
+  if (plan.kind !== 'join') return plan;
   const vaultPlan = planOfVault(plan, store.vault);
   const source = manifest.matching?.identifiersIn;
   // Without a source, the identifiers come from all tables that are read.
@@ -142,7 +141,7 @@ export const joinRefusal = (
   { plan, joinHosts }: TaskRecord,
   { manifest, store }: TaskCheckContext,
 ): Refusal | undefined => {
-  if (!plan?.join) return undefined;
+  if (plan?.kind !== 'join') return undefined;
   const vaults = plan.join.vaults.map(({ vault }) => vault);
   if (!vaults.includes(store.vault) || !joinHosts?.length)
     return refusal('PlanMismatch', 'the certified join does not name this Vault, or no host of its joiner');
@@ -236,7 +235,7 @@ const submitterRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckCont
     usage: plan.usage,
     tables: tablesUsed(plan, store.vault),
     reads,
-    readsKeptFeatures: plan.compute?.kept !== undefined,
+    readsKeptFeatures: computeOf(plan)?.kept !== undefined,
     time: Math.max(certifiedTime, Date.now()),
   });
   if (refused) return { ...refused, message: `${refused.message}; its operator may change it, in spec.rules` };
@@ -250,7 +249,7 @@ const identifierRefusal = (
   catalogue: Catalogue,
   { manifest, store }: TaskCheckContext,
 ): Refusal | undefined => {
-  if (!plan.join) return undefined;
+  if (plan.kind !== 'join') return undefined;
   const { identifier } = plan.join;
   const tables = [planOfVault(plan, store.vault).domain];
   const source = manifest.matching?.identifiersIn;

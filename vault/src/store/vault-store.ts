@@ -11,7 +11,7 @@
 import { rm } from 'node:fs/promises';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Usage } from '@scs/protocol/governance';
-import type { Plan } from '@scs/protocol/plan';
+import { computeOf, type Plan } from '@scs/protocol/plan';
 import { currentAddress, type RightsSpec } from '@scs/protocol/resources';
 import type { CertifiedValues, ConsentEntry, VaultUse } from '@scs/protocol/rules';
 import { RECEIPT_DOMAIN, type SubjectSet } from '@scs/protocol/task';
@@ -366,7 +366,7 @@ export class VaultStore {
   }
 
   async keptColumns(plan: Plan): ReturnType<typeof keptColumns> {
-    return plan.compute?.kept ? this.database.read((sql) => keptColumns(sql, plan, this.now())) : [];
+    return computeOf(plan)?.kept ? this.database.read((sql) => keptColumns(sql, plan, this.now())) : [];
   }
 
   /** Removes the leftovers of crashes and finished tasks. */

@@ -155,7 +155,7 @@ const reserveRequestOf = async (
     quotas: manifest.quotas,
     ...(percent !== undefined && { share: (limit * BigInt(percent)) / 100n }),
     timeProblem: (size) => timeProblem({ record, vault: store.vault, policy, size, linked: links?.sizes, mostPods }),
-    ...(plan.join && { join: joinTermsOf(plan.join, store.vault) }),
+    ...(plan.kind === 'join' && { join: joinTermsOf(plan.join, store.vault) }),
   };
 };
 

@@ -7,6 +7,7 @@
 import type { BindJoinRequest } from '@scs/proto';
 import { isDigest } from '@scs/protocol/core';
 import { affiliationInGenesis, sideOf, type Actor } from '@scs/protocol/governance';
+import { joinOf } from '@scs/protocol/plan';
 import { joinSetOf, type JoinSet, type TaskRecord } from '@scs/protocol/task';
 import { permittedHosts } from '@scs/protocol/resources';
 import { bindingOfTask } from '../store/tasks/join-bindings.ts';
@@ -77,7 +78,7 @@ export const bindJoin = async (
   if (set?.mailbox !== mailbox)
     return refusal('NotReady', 'the masters have not shown this set of enclaves to the Vault');
   if (!stored) return INPUTS_GONE;
-  const vaults = record.plan?.join?.vaults.map(({ vault }) => vault) ?? [];
+  const vaults = joinOf(record.plan)?.vaults.map(({ vault }) => vault) ?? [];
   const hosts = permittedHosts(manifest.matching, store.vault, vaults);
   // A Vault that has dropped a partner or a host since still answers a challenge (H5).
   const replayed = set.isReplay ? await store.database.read((sql) => bindingOfTask(sql, task)) : undefined;

@@ -9,6 +9,7 @@ import { taskOfLeaf } from '@scs/protocol/log';
 import type { TaskRecord } from '@scs/protocol/task';
 import { isTerminal } from '@scs/protocol/rules';
 import type { MastersPort } from '@scs/proto';
+import { audienceOf } from '@scs/protocol/plan';
 import { errorCode, sleep } from '@scs/runtime';
 import { withdrawAudience } from '../activation/activate.ts';
 import { HeldTasks } from '../permissions/held-tasks.ts';
@@ -101,7 +102,7 @@ export class TaskFollower {
     if (duty.kind === 'give back') await store.release(record.uid);
     if (duty.kind === 'send receipt') await decideRelease(record, stored!, reservation!, this.#options);
     if (duty.kind !== 'nothing' && duty.kind !== 'answer') onDone?.(duty.kind);
-    if (record.rejection?.code === 'ChallengeConfirmed' && record.plan?.audience)
+    if (record.rejection?.code === 'ChallengeConfirmed' && audienceOf(record.plan))
       await withdrawAudience(store, record.uid);
     if (isTerminal(record.state) && reservation && !reservation.ended) await store.end(record.uid);
   }

@@ -57,7 +57,7 @@ const fileSizes = async (
 };
 
 /** Lists the declared links from the plan's tables to disclosed ones, used by the plan or not. */
-const disclosedSteps = (store: VaultStore, plan: Pick<Plan, 'domain' | 'sql'>): LinkStep[] => {
+const disclosedSteps = (store: VaultStore, plan: Plan): LinkStep[] => {
   const columnNames = (table: string): string[] => store.columnsOf(table).map(({ name }) => name);
   return tablesRead(plan)
     .flatMap((home) => declaredSteps(store.catalogue, home, columnNames))
@@ -67,7 +67,7 @@ const disclosedSteps = (store: VaultStore, plan: Pick<Plan, 'domain' | 'sql'>): 
 /** Plans the links as row numbers. Returns undefined if the columns must be joined in. */
 export const numberedLinks = async (
   store: VaultStore,
-  plan: Pick<Plan, 'domain' | 'sql'>,
+  plan: Plan,
   limits = LIMITS,
 ): Promise<NumberedLinks | undefined> => {
   const paths = linkedSources(plan);

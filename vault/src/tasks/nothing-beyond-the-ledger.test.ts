@@ -12,6 +12,7 @@ import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { noiseCells } from '@scs/protocol/testing/privacy/noise.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
+import { cellsPerSubjectOf } from '@scs/protocol/plan';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { TaskFollower } from './follower.ts';
 import { EntrySeal } from '../journal/copy.ts';
@@ -103,7 +104,7 @@ test('B6: however often a slice dies and comes again, the Vault gives one noise 
   if (!('plan' in first.input) || !('plan' in second.input)) throw new Error('stored');
   expect(second.input.noiseSeed).toBe(first.input.noiseSeed);
   const noised = ({ plan, noiseSeed }: SnapshotInput) =>
-    noiseCells(fromHex(noiseSeed), [3n, 3n, 3n], plan.cellsPerSubject, plan.epsilon);
+    noiseCells(fromHex(noiseSeed), [3n, 3n, 3n], cellsPerSubjectOf(plan), plan.epsilon);
   expect(noised(second.input)).toEqual(noised(first.input));
   const output = await answered(uid, [3n, 3n, 3n]);
   for (let i = 0; i < 3; i++) expect((await opened(uid)).input).toEqual(output);

@@ -70,7 +70,7 @@ const LIST_READS = 8;
  * says where its identifiers are, and may have changed before a review.
  */
 const readsAsReserved = (plan: Plan, { domain, join }: Reservation, vault: string): boolean =>
-  plan.join
+  plan.kind === 'join'
     ? join !== undefined && tablesRead(planOfVault(plan, vault)).join() === decodeReadSet(domain).tables.join()
     : join === undefined && encodeReadSet(plan) === withoutSteps(withoutKept(domain));
 
@@ -314,7 +314,7 @@ const sealSnapshot = async (
     noiseSeed: noiseSeed(store.keys.noiseKey, { envelope, snapshotCommitment: commitment, list, vault }),
     vaultSealKey: store.keys.sealKey,
   };
-  if (record.plan!.join) {
+  if (record.plan!.kind === 'join') {
     if (measurements.length > 0) input.joinerMeasurements = measurements;
     // Release 10's sidecar binds a join only if it is told to.
     input.bindsJoin = true;

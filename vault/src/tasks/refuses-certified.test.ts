@@ -5,7 +5,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { attest } from '@scs/protocol/attestation';
 import { encodeCanonical, fromHex, hex, publicKeyOf } from '@scs/protocol/core';
-import { encodePlan } from '@scs/protocol/plan';
+import { encodePlan, withStoredPlan } from '@scs/protocol/plan';
 import type { VaultSpec } from '@scs/protocol/resources';
 import { identityOf, resolveQuery } from '@scs/protocol/rules';
 import {
@@ -22,6 +22,7 @@ import { actorKey, digestOf } from '@scs/protocol/testing/keys.ts';
 import { aPolicyWith } from '@scs/protocol/testing/privacy/shared-noise.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import type { WorldMasters } from '@scs/proto/testing/world-masters.ts';
+import { ofKind } from '@scs/protocol/testing/plans.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { TaskFollower } from './follower.ts';
 import { openSlice } from './open-slice.ts';
@@ -51,7 +52,9 @@ beforeEach(async () => {
       const leaf = masters.leaf(key);
       const uid = key.startsWith('task/') ? key.slice('task/'.length) : undefined;
       return Promise.resolve(
-        leaf && uid !== undefined ? { ...leaf, value: hex(encodeCanonical(lie(world.task(uid)))) } : leaf,
+        leaf && uid !== undefined
+          ? { ...leaf, value: hex(encodeCanonical(withStoredPlan(lie(world.task(uid))))) }
+          : leaf,
       );
     },
   };
@@ -142,7 +145,10 @@ const forgedTasks: readonly [string, string, Lie][] = [
   [
     'a plan with one cell alone',
     'PlanMismatch',
-    (r) => planned(r, { group: { ...r.plan!.group, cells: r.plan!.group.cells.slice(0, 1) } }),
+    (r) => {
+      const { group } = ofKind('query', r.plan);
+      return planned(r, { group: { ...group, cells: group.cells.slice(0, 1) } });
+    },
   ],
   ['a plan that ignores the overlap of Vaults', 'PlanMismatch', (r) => planned(r, { overlapBound: 1 })],
   [

@@ -4,7 +4,7 @@
  * repeat any step after a crash at any point.
  */
 import { decodeCanonical, fromHex, unlessMalformed, verifyStatement } from '@scs/protocol/core';
-import { featuresToKeep, keepsInVault, outputLength, type Plan } from '@scs/protocol/plan';
+import { audienceOf, featuresToKeep, keepsInVault, outputLength, type Plan } from '@scs/protocol/plan';
 import { isTerminal } from '@scs/protocol/rules';
 import {
   audienceCommitment,
@@ -90,7 +90,7 @@ const evidenceRefusal = (
   const commitment = hasAudience ? audienceCommitment(audience) : undefined;
   if (commitment !== evidence.audienceCommitment || hasAudience !== keepsInVault(record.plan!))
     return refusal('EvidenceInvalid', 'the audience is not the one that the plan and the evidence speak of');
-  if ((output.rows !== undefined) !== (record.plan!.join !== undefined))
+  if ((output.rows !== undefined) !== (record.plan!.kind === 'join'))
     return refusal('EvidenceInvalid', 'the output of a join commits to its rows, and no other output does');
   return output.cells.length === outputLength(record.plan!)
     ? undefined
@@ -111,7 +111,8 @@ const toKeep = (kept: KeptAudience, plan: Plan, name: string): Pick<OutputToStor
   const bitmap = fromHex(kept.bitmap);
   const features = featuresToKeep(plan);
   if (features) return { features: { ...features, bitmap, values: Buffer.from(kept.features ?? '', 'base64') } };
-  return plan.audience ? { audience: { ...plan.audience, bitmap, name } } : {};
+  const audience = audienceOf(plan);
+  return audience ? { audience: { ...audience, bitmap, name } } : {};
 };
 
 const STORE_REFUSAL_MESSAGES: Record<'ConsentChanged' | 'AlreadyStored' | 'NotReserved' | 'AudienceUnfit', string> = {

@@ -4,7 +4,7 @@
  */
 import { demandsOf, FASTEST } from '@scs/executor/demands';
 import type { Policy } from '@scs/protocol/governance';
-import { planOfVault, programMs } from '@scs/protocol/plan';
+import { computeOf, planOfVault, programMs } from '@scs/protocol/plan';
 import { bandSubjects } from '@scs/protocol/rules';
 import type { LinkedSize } from '@scs/protocol/sql';
 import type { TaskRecord } from '@scs/protocol/task';
@@ -62,10 +62,11 @@ const estimate = ({ record, vault, policy, size, linked, mostPods = MOST_PODS }:
   const band = bandSubjects(policy, partOf(record, vault)!.sizeBand);
   const allowedMs = Math.min(policy.windows.executionMs, 1000 * record.spec.deadlineSeconds);
   // The rows of a join across Vaults are sorted in one enclave.
-  const isShared = record.plan!.join === undefined;
+  const isShared = record.plan!.kind !== 'join';
   const usefulPods = isShared ? Math.ceil(ranges / RANGES_PER_POD) : 1;
 
-  const moduleMs = plan.compute?.program.kind === 'module' ? programMs(plan.compute.program, band) : 0;
+  const program = computeOf(plan)?.program;
+  const moduleMs = program?.kind === 'module' ? programMs(program, band) : 0;
   const subjects = Math.min(records, Math.ceil(band / ranges));
   const mostMs = SLOWNESS * ranges * paddedMs({ records, subjects }) + moduleMs;
   // No further pod can help a join across Vaults, so it runs if any machine might be fast enough.

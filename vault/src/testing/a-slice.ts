@@ -147,7 +147,7 @@ export class SliceEnclave {
     const output: SliceOutput = {
       cells: noiseOfVault(fromHex(noiseSeed), cells, plan, input.vault),
       nonce: outputNonce(noiseSeed),
-      ...(plan.join ? { rows: digestOf('rows') } : { additive: true }),
+      ...(plan.kind === 'join' ? { rows: digestOf('rows') } : { additive: true }),
     };
     const { attestation, signKey, sealKey } = this.ready(task).statement;
     const evidence = {

@@ -1,5 +1,6 @@
 /** Builds a line of the Vault's log from a task's record (rule C5). */
 import { digest, encodeCanonical } from '@scs/protocol/core';
+import { storedPlan } from '@scs/protocol/plan';
 import { certifiedUse, VaultUse } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
 import {
@@ -16,7 +17,7 @@ import {
  * and a round's number. The plan has the digests of its program and of its model.
  */
 export const computationDigest = ({ namespace, name, spec, plan }: TaskRecord): string =>
-  digest('computation', encodeCanonical({ namespace, name, spec, plan: plan ?? null }));
+  digest('computation', encodeCanonical({ namespace, name, spec, plan: plan ? storedPlan(plan) : null }));
 
 const PRINTABLE_UID = /^[\w-]{1,64}$/;
 /** Any number of this many digits fits a BIGINT. */

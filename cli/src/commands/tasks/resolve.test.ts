@@ -191,7 +191,7 @@ describe('kubectl symphony resolve', () => {
     const { out } = await resolve(example, '-o', 'json');
     expect(JSON.parse(out)).toMatchObject({
       policyVersion: 1,
-      plan: { epsilon: '0.5', microRho: 125_000, group: { column: 'household.age' } },
+      plan: { epsilon: '0.5', microRho: 125_000, count: 'subjects', group: { column: 'household.age' } },
       quotes: [{ amount: '3.6' }, { amount: '7.5' }],
       expected: { vaults: 3, privacyLoss: { epsilon: '1.5', delta: 0 } },
       maxFee: '10',

@@ -102,11 +102,12 @@ class SumCollector {
 export const countSnapshot = async (counter: RangeCounter, ownAttestation: Attestation): Promise<Tally> => {
   const { session, expected } = counter.vault;
   const { snapshot, eligible } = counter.opened;
-  if (expected.plan.join) requireRoom(sliceBytes(expected.plan, expected.vault, eligible.size));
+  if (expected.plan.kind === 'join') requireRoom(sliceBytes(expected.plan, expected.vault, eligible.size));
   const tally = new Tally(expected.plan, expected.vault, snapshot.ranges);
   const collector = new SumCollector(counter, tally, ownAttestation);
   // The rows of a join are too large to pass through the Vault, so it has no helpers.
-  if (snapshot.ranges.length === 1 || expected.plan.join) await collector.countHere(claimFromList(tally.missing));
+  if (snapshot.ranges.length === 1 || expected.plan.kind === 'join')
+    await collector.countHere(claimFromList(tally.missing));
   else await collector.countHere(async (until) => (await collector.claimFromVault(0, until)).range);
   await collector.collectMissing();
   if (snapshot.ranges.length > 1)

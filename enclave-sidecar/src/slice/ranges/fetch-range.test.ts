@@ -127,7 +127,7 @@ test('A2: only the linked files that the plan reads are fetched', async () => {
     derivation: { kind: 'boolean' as const, from: field, values: ['1'] },
     linked: { steps: [{ table: 'wards', fields: ['ward'], key: ['id'] }], field },
   }));
-  const slice = await LoneSlice.start({ sql: { ...planOf([scan()], [], []), sources } });
+  const slice = await LoneSlice.start({ kind: 'report', sql: { ...planOf([scan()], [], []), sources } });
   slice.vault.ranges = rangesOf(2);
   slice.vault.linked = ['floor', 'beds', 'wing'].map((field) => ({ name: `wards:${field}`, ...segmentOf(field) }));
   const files = await new RangeFetcher(slice.link(), slice.vault.snapshot).fetchLinked(slice.session.scratch);

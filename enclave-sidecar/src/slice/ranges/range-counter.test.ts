@@ -57,6 +57,8 @@ test.each([
   [[], [342, 342, 342]],
 ])('B4: with the subjects %j, the ranges share the time of 1,024 as %j', async (eligible, shares) => {
   const slice = await LoneSlice.start({
+    kind: 'compute',
+    where: [],
     compute: { program: { kind: 'features', features: [] }, output: { kind: 'audience' } },
   });
   slice.vault.ranges = rangesOf(3);

@@ -7,7 +7,7 @@
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { paddedCount } from '@scs/protocol/core';
-import { encodePlan, outputLength, planOfVault } from '@scs/protocol/plan';
+import { computeOf, encodePlan, outputLength, planOfVault } from '@scs/protocol/plan';
 import { bandSubjects } from '@scs/protocol/rules';
 import { joinRowBytes } from '@scs/protocol/task';
 import { subjectsParquet, type OpenedSegment } from '@scs/proto';
@@ -94,7 +94,7 @@ export class RangeCounter {
    */
   async #fetchProgram(): Promise<void> {
     const { session, expected } = this.vault;
-    if (!expected.plan.compute) return;
+    if (!computeOf(expected.plan)) return;
     this.#program ??= {
       module: await fetchModule(session, expected.plan),
       parameters: await parametersOf(session, this.opened.input),
@@ -106,7 +106,8 @@ export class RangeCounter {
     const { snapshot, eligible } = this.opened;
     const { from, below } = snapshot.ranges[range]!;
     const subjects = eligible.ids(from, below);
-    if (this.vault.expected.plan.join) return { range, ...(await this.#joinRows(folder, segments, subjects)) };
+    if (this.vault.expected.plan.kind === 'join')
+      return { range, ...(await this.#joinRows(folder, segments, subjects)) };
     // A module's time is padded to that of the whole band, spread over the ranges (B4).
     const fraction = eligible.size === 0 ? 1 / snapshot.ranges.length : subjects.length / eligible.size;
     return { range, ...(await this.#run(folder, segments, subjects, Math.ceil(this.#bandSubjects() * fraction))) };
@@ -132,7 +133,7 @@ export class RangeCounter {
     await using folder = await subfolder(this.#folder);
     const path = join(folder.path, '0.parquet');
     await orScratchFull(writeFile(path, records, { mode: 0o400 }));
-    if (this.vault.expected.plan.join) return await this.#joinRows(folder, [{ path }], subjects);
+    if (this.vault.expected.plan.kind === 'join') return await this.#joinRows(folder, [{ path }], subjects);
     return await this.#run(folder, [{ path }], subjects, 0);
   }
 

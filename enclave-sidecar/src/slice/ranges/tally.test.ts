@@ -1,17 +1,16 @@
 import { expect, test } from 'vitest';
-import { outputLength, type Plan } from '@scs/protocol/plan';
+import { outputLength, type Plan, type PlanOf } from '@scs/protocol/plan';
 import { SubjectSet } from '@scs/protocol/task';
+import { aQueryPlan } from '@scs/protocol/testing/plans.ts';
 import { aJoin, aPlan, JOIN_ROW_BYTES, VAULT } from '../../testing/lone-slice.ts';
 import { rangesOf } from '../../testing/scripted-vault.ts';
 import { Tally, type ExactSum, type RangeSum } from './tally.ts';
 
-const plan: Plan = {
+const plan: PlanOf<'compute'> = {
   domain: 'retail.purchase',
   usage: 'marketing',
-  count: 'subjects',
+  kind: 'compute',
   where: [],
-  group: { column: 'household.age', cells: [{ label: 'young', values: ['19-24'] }] },
-  cellsPerSubject: 1,
   epsilon: 500_000n,
   microRho: 125_000n,
   minimumResultCardinality: 10,
@@ -46,7 +45,7 @@ test('C2: each subject keeps its own features, over several ranges and after a r
 });
 
 /** The first of three ranges of ten is counted. */
-const begun = (of = plan): Tally => {
+const begun = (of: Plan = plan): Tally => {
   const tally = new Tally(of, VAULT, rangesOf(3));
   tally.add({ ...sumOf(0, 9), range: 0 });
   return tally;
@@ -76,8 +75,7 @@ test('C2: nobody is subtracted twice, or without having been counted', () => {
 });
 
 test('B7, C2: a result needs each range once, and exactly the eligible subjects', () => {
-  const { compute: _, ...counting } = plan;
-  const tally = begun(counting);
+  const tally = begun(aQueryPlan());
   const uncovered = fault('VaultFaulty', /do not cover/);
   tally.add({ ...sumOf(20, 21, 900), range: 2 });
   tally.add({ ...sumOf(22), range: 2 });
@@ -95,7 +93,7 @@ test('B7, C2: a result needs each range once, and exactly the eligible subjects'
 });
 
 test('T1, C2: the bits and scores of an audience close up over a subject who revoked', () => {
-  const compute = { ...plan.compute!, output: { kind: 'audience' as const, bestPerMillion: 1 } };
+  const compute = { ...plan.compute, output: { kind: 'audience' as const, bestPerMillion: 1 } };
   const tally = begun({ ...plan, compute, audience: { expiresSeconds: 60 } });
   tally.add({ ...sumOf(10, 11, 12, 13, 14, 15, 16, 17, 18), audience: Uint8Array.of(0b0000_0111, 1), range: 1 });
   tally.add({ ...sumOf(7_000), audience: Uint8Array.of(1), range: 2 });

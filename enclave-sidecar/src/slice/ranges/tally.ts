@@ -59,7 +59,7 @@ export class Tally {
 
   /** The ranges must cover everybody exactly once. */
   constructor(plan: Plan, vault: string, ranges: readonly SnapshotRange[]) {
-    this.#joinRows = plan.join && new SubjectRows(joinRowBytes(fieldCount(plan, vault)));
+    this.#joinRows = plan.kind === 'join' ? new SubjectRows(joinRowBytes(fieldCount(plan, vault))) : undefined;
     this.#plan = plan;
     this.#ranges = ranges;
     this.#cells = Array.from({ length: outputLength(plan) }, () => 0n);

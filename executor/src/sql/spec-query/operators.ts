@@ -1,5 +1,5 @@
 /** The operators of `spec.query`: the cells in which a person has records, and the totals there. */
-import type { Plan } from '@scs/protocol/plan';
+import type { QueryPlan } from '@scs/protocol/plan';
 import type { Expression } from '@scs/protocol/sql';
 import { word, type Integer, type QueryOperators, type Word } from '../../kernel/for-operators.ts';
 import { compileExpression } from '../expressions.ts';
@@ -11,7 +11,7 @@ import { clamp, ONE_WORD, totalRange, whole, wordOf } from '../whole.ts';
  * Lists may overlap, so a record's group is all the cells that list its value, as a text such as
  * "0,2". A value that no cell lists belongs to the cells without a list.
  */
-const groupOf = ({ group: { column: from, cells } }: Plan, lowering: Lowering): Expression => {
+const groupOf = ({ group: { column: from, cells } }: QueryPlan, lowering: Lowering): Expression => {
   const unlisted = cells.flatMap(({ values }, cell) => (values === undefined ? [cell] : [])).join();
   if (from === undefined) return constant('text', unlisted);
   const cellsByValue = new Map<string, number[]>();
@@ -35,7 +35,7 @@ const cellTables = (groups: readonly string[], spare: number): bigint[][] => {
 const saturatedWord = (sum: Integer): Word => wordOf(clamp(whole(sum, totalRange(ONE_WORD)), ONE_WORD));
 
 export const queryOperators =
-  (plan: Plan): QueryOperators =>
+  (plan: QueryPlan): QueryOperators =>
   (person) => {
     const lowering = new Lowering();
     const group = groupOf(plan, lowering);

@@ -23,7 +23,7 @@ export const helperName = (slice: string, { helper, attempt }: HelperAttempt): s
 /** Returns whether the slice still has ranges to count. */
 export const isCounting = ({ metadata, spec }: Slice, record: TaskRecord): boolean => {
   // The rows of a join are sorted in one enclave, so its slices have no helpers.
-  if (record.plan?.join) return false;
+  if (record.plan?.kind === 'join') return false;
   const vault = `${metadata.namespace}/${spec.vault}`;
   if (spec.role === 'review') return runningReview(record, vault) !== undefined;
   const state = record.parts.find((part) => part.vault === vault)?.state;

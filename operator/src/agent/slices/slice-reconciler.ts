@@ -215,7 +215,7 @@ export class SliceReconciler {
     return {
       ...this.#context,
       subjects: band === undefined ? undefined : subjectsOfBand(band),
-      holdsManyRows: record?.plan?.join !== undefined && isLarge,
+      holdsManyRows: record?.plan?.kind === 'join' && isLarge,
     };
   }
 

@@ -5,6 +5,7 @@
  * never from the data in the Vault (rule B4).
  */
 import type { Policy } from '@scs/protocol/governance';
+import { computeOf } from '@scs/protocol/plan';
 import { bandSubjects } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
 
@@ -22,7 +23,7 @@ export const loadOf = (record: TaskRecord | undefined, vault: string | undefined
   const part = record?.parts.find((one) => one.vault === vault);
   if (record?.state !== 'dispatched' || (part?.state !== 'reserved' && part?.state !== 'ready')) return 'none';
   // A module's answer is delayed for as long as the slowest module could take (docs/design/models.md, "The sandbox").
-  const isModule = record.plan?.compute?.program.kind === 'module';
+  const isModule = computeOf(record.plan)?.program.kind === 'module';
   return isModule || bandSubjects(policy, part.sizeBand) > MAX_SHORT_SUBJECTS ? 'long' : 'short';
 };
 

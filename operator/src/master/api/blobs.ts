@@ -60,7 +60,7 @@ const maxBytesOf = (name: BlobName): number =>
  */
 const takesBlob = ({ state, plan }: TaskRecord, name: BlobName): boolean =>
   name.kind === 'slice' && name.isOfJoin
-    ? plan?.join !== undefined && (state === 'dispatched' || state === 'challenged')
+    ? plan?.kind === 'join' && (state === 'dispatched' || state === 'challenged')
     : state === 'dispatched';
 
 /**

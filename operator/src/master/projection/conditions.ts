@@ -77,9 +77,10 @@ const waitingForAggregate = (record: TaskRecord, survivors: readonly string[]): 
   const hosts = [chosen, ...standbyAggregators].join(' or ');
   if (!aggregatorEnclave)
     return { reason: 'WaitingForAggregator', message: `Waiting for an attested aggregator of ${hosts}.` };
-  const message = record.plan?.join
-    ? `All Vaults have released; their slices send rows to the joiner at ${hosts}. If this lasts, its host and the Vaults' owners can see why with kubectl get slices.`
-    : `Output of ${shortList(survivors)} is released; waiting for the aggregate by ${hosts}.`;
+  const message =
+    record.plan?.kind === 'join'
+      ? `All Vaults have released; their slices send rows to the joiner at ${hosts}. If this lasts, its host and the Vaults' owners can see why with kubectl get slices.`
+      : `Output of ${shortList(survivors)} is released; waiting for the aggregate by ${hosts}.`;
   return { reason: 'WaitingForAggregate', message };
 };
 

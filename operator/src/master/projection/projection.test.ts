@@ -119,7 +119,7 @@ describe('conditions', () => {
 
   test('a wait for the joiner names those who may list slices', () => {
     const record = byName.get('aggregator ready')!;
-    const join = { ...record, plan: { ...record.plan, join: {} } } as TaskRecord;
+    const join = { ...record, plan: { ...record.plan, kind: 'join' } } as TaskRecord;
     expect(waitingReason(join).message).toContain("its host and the Vaults' owners can see why");
   });
 

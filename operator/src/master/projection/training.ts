@@ -12,7 +12,7 @@ import {
   type TrainingStatus,
 } from '@scs/protocol/resources';
 import { objectUidOf, type ParentTask, type TaskRecord, type Training } from '@scs/protocol/task';
-import { trainingOf } from '@scs/protocol/plan';
+import { computeOf, trainingOf } from '@scs/protocol/plan';
 import { awaitedVaults, nextRound, type RoundTask } from '@scs/protocol/rules';
 import type { TaskObject } from '../task-objects.ts';
 
@@ -53,7 +53,7 @@ const roundStatus = ({ name: task, charge, sealedResult }: Round, hasFees: boole
 export const trainingStatus = ({ spec, plan, training, chainless }: TaskRecord): TrainingStatus | undefined => {
   if (spec.round) {
     // A round shows `2/5`, or only `2` until it has a plan.
-    const total = trainingOf(plan?.compute)?.rounds;
+    const total = trainingOf(computeOf(plan))?.rounds;
     return { round: [spec.round.number, total].filter(Boolean).join('/') };
   }
   if (!training) return undefined;

@@ -3,8 +3,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { checkCertified } from '@scs/client/cluster';
 import { ignoring } from '@scs/client/core';
 import { tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
-import { decodeCanonical, explain, formatSym, fromHex, parseJsonAs, type Rejection } from '@scs/protocol/core';
-import { trainingOf } from '@scs/protocol/plan';
+import { explain, formatSym, parseJsonAs, type Rejection } from '@scs/protocol/core';
+import { decodeRecord } from '@scs/protocol/log';
+import { computeOf, trainingOf } from '@scs/protocol/plan';
 import { CANCELLATION_FILE, cancellationName, TaskStatus, type Task } from '@scs/protocol/resources';
 import { chargeOfRounds, isTaskIdOf, type TaskRecord, type Training } from '@scs/protocol/task';
 import type { Failure, Step } from '../records.ts';
@@ -21,7 +22,7 @@ const provenRecord = async (group: GroupClient, proof: TaskStatus['proof']): Pro
     () => true,
     () => false,
   );
-  return isCertified ? (decodeCanonical(fromHex(proof.value)) as CertifiedRecord) : undefined;
+  return isCertified ? decodeRecord('task', proof.value) : undefined;
 };
 
 /** Returns undefined unless the status proves the record of this very object. */
@@ -155,7 +156,7 @@ const certifiedEnding = async (group: GroupClient, proof: TaskProof, parent: Tas
   const rounds = recordsOf(proof);
   const mayGoOn = proof.bundle.evidence.aggregate.evidence.next !== undefined;
   if (!mayGoOn && rounds.every(({ spec }) => spec.round?.repeat === undefined)) {
-    const stoppedBy = rounds.length === trainingOf(rounds[0]!.plan?.compute)?.rounds ? 'Rounds' : 'Metric';
+    const stoppedBy = rounds.length === trainingOf(computeOf(rounds[0]!.plan))?.rounds ? 'Rounds' : 'Metric';
     return { stoppedBy, charge: rounds.reduce((sum, { charge = 0n }) => sum + charge, 0n) };
   }
   // Only the training's own record shows that no round followed, and which were interrupted.

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
 import { fromHex, noteOf, parseEpsilon, rhoOfEpsilon, unlessMalformed, type Note } from '@scs/protocol/core';
-import { range, roundRho, tablesRead, total, trainingOf, type PlanTraining } from '@scs/protocol/plan';
+import { computeOf, range, roundRho, tablesRead, total, trainingOf, type PlanTraining } from '@scs/protocol/plan';
 import { privacyLoss } from '@scs/protocol/privacy';
 import { vaultChoiceText, type Task } from '@scs/protocol/resources';
 import { coverageOf, decodeEnvelope, unansweredWarning, type TaskRecord } from '@scs/protocol/task';
@@ -79,7 +79,7 @@ export const fitOfProof = (
 ): FitAnswer => {
   const { fit, sql = '', round } = record?.spec ?? {};
   const plan = record?.plan;
-  const training = trainingOf(plan?.compute);
+  const training = trainingOf(computeOf(plan));
   if (!plan || !training || !fit?.columns || !round)
     throw new ScsError('ResultMismatch', 'The certified record is not of a fit. See kubectl symphony verify.');
 

@@ -1,7 +1,7 @@
 /** Prints a training's result. */
 import { noteOf, type Note } from '@scs/protocol/core';
 import { coverageWarning, unansweredWarning, type TaskResult } from '@scs/protocol/task';
-import { hasLearner, trainingOf } from '@scs/protocol/plan';
+import { computeOf, hasLearner, trainingOf } from '@scs/protocol/plan';
 import { ScsError } from '../errors.ts';
 import { coverageOfRounds, recordsOfRounds, roundsSpentInVain } from '../result/rounds.ts';
 import { tryDecodeTaskRecord } from '../verify/task-record.ts';
@@ -20,7 +20,7 @@ const trainedOf = (proof: TaskProof, { model: state }: TaskResult): TrainingOutc
   const { metadata, spec, status } = proof.training?.parent ?? proof.task;
   if (!spec.train) throw hasNoModel({ metadata, spec });
   const plan = tryDecodeTaskRecord(proof.bundle.task)?.plan;
-  const training = trainingOf(plan?.compute);
+  const training = trainingOf(computeOf(plan));
   if (!plan || !training || !hasLearner(training))
     throw new ScsError('ResultMismatch', 'The certified record is not of a training. See kubectl symphony verify.');
   const least = plan.minimumResultCardinality * plan.overlapBound;

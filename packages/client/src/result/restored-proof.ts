@@ -4,7 +4,7 @@
  * result still has the whole proof.
  */
 import { formatSym } from '@scs/protocol/core';
-import { trainingOf } from '@scs/protocol/plan';
+import { computeOf, trainingOf } from '@scs/protocol/plan';
 import type { Task, TaskStatus } from '@scs/protocol/resources';
 import { isTaskIdOf, objectUidOf, roundName, type TaskRecord } from '@scs/protocol/task';
 import { ignoring, ScsError } from '../errors.ts';
@@ -28,7 +28,7 @@ const readStored = async (kube: KubeAccess, name: string): Promise<StoredProof |
 
 /** Rebuilds a training's lost status from its rounds. The second argument is the last round. */
 const statusOfTraining = (rounds: readonly StoredProof[], { task, record }: StoredProof): TaskStatus => {
-  const planned = trainingOf(record.plan?.compute)?.rounds;
+  const planned = trainingOf(computeOf(record.plan))?.rounds;
   const charged = rounds.reduce((sum, { record: { charge = 0n } }) => sum + charge, 0n);
   return {
     state: record.state,

@@ -11,9 +11,9 @@ import {
   noiseDraws,
   vectorVariance,
   type NoisedSum,
-  type Plan,
   type PlanMeasure,
   type PlanVector,
+  type QueryPlan,
 } from '@scs/protocol/plan';
 
 /** Returns P(X = x) of the discrete Laplace distribution, for x in [-reach, reach]. */
@@ -79,7 +79,7 @@ export const noiseHalfWidth = (cellsPerSubject: number, epsilon: number, vaults:
 };
 
 /** A result, or a plan with the number of Vaults that will answer. */
-export interface NoiseParameters extends Pick<Plan, 'cellsPerSubject' | 'epsilon' | 'measures'>, NoisedSum {
+export interface NoiseParameters extends Pick<QueryPlan, 'cellsPerSubject' | 'epsilon' | 'measures'>, NoisedSum {
   readonly vector?: object | undefined;
   readonly threshold?: boolean;
 }

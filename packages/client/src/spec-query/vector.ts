@@ -1,5 +1,5 @@
 /** Gives each number of a compute task's vector its interval. */
-import type { Plan } from '@scs/protocol/plan';
+import { computeOf, type Plan } from '@scs/protocol/plan';
 import type { TaskResult } from '@scs/protocol/task';
 import { countHalfWidth, clampInterval, vectorHalfWidth } from './interval.ts';
 
@@ -21,13 +21,14 @@ export interface VectorSum {
  * Returns one subject's maximum contribution to each number, for built-in programs whose outputs
  * are never negative.
  */
-export const featureBounds = ({ compute }: Pick<Plan, 'compute'>): readonly number[] | undefined => {
+export const featureBounds = (plan: Plan): readonly number[] | undefined => {
+  const compute = computeOf(plan);
   if (compute?.program.kind === 'rule') return [1];
   return compute?.program.kind === 'features' ? compute.program.features.map(({ most }) => most) : undefined;
 };
 
 /** Returns undefined if the vector's bound clips no subject's numbers. */
-export const clippingNote = (bound: number, plan: Pick<Plan, 'compute'> | undefined): string | undefined => {
+export const clippingNote = (bound: number, plan: Plan | undefined): string | undefined => {
   const bounds = plan && featureBounds(plan);
   return bounds && Math.hypot(...bounds) <= bound
     ? undefined

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { ONE, type Feature, type LearnerTraining } from '@scs/protocol/plan';
+import { aQueryPlan } from '@scs/protocol/testing/plans.ts';
 import { LOSS_AT_DELTA_6 } from '@scs/protocol/testing/privacy/opendp-losses.ts';
 import { aTraining, itemRows, labelledRows, trainOn } from '@scs/protocol/testing/training.ts';
 import { cardLines } from './card-lines.ts';
@@ -13,7 +14,7 @@ const trained = (kind: LearnerTraining['kind'], rows = labelledRows(1000)): Trai
   return {
     task: 'buyers',
     spec: kind === 'items' ? { kind, items: 'product' } : { kind, features },
-    plan: { domain: 'retail.purchase', usage: 'training', epsilon: 1_000_000n, overlapBound: 3 },
+    plan: aQueryPlan({ usage: 'training', epsilon: 1_000_000n, overlapBound: 3 }),
     training,
     state: trainOn(training, [rows], 500_000n),
     stoppedBy: 'Metric',

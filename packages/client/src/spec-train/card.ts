@@ -25,7 +25,7 @@ import { weightsOf } from './weights.ts';
 export interface TrainingOutcome {
   readonly task: string;
   readonly spec: ModelSpec;
-  readonly plan: Pick<Plan, 'domain' | 'crossed' | 'usage' | 'epsilon' | 'overlapBound'>;
+  readonly plan: Plan;
   readonly training: LearnerTraining;
   readonly state: ModelState;
   readonly stoppedBy: string | undefined;

@@ -3,7 +3,7 @@
  */
 import { formatEpsilon, noteOf, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
-import { trainingOf, type Plan } from '@scs/protocol/plan';
+import { computeOf, trainingOf, type Plan } from '@scs/protocol/plan';
 import { bandSubjects } from '@scs/protocol/rules';
 import { subjectsNeededFor } from '../fit/forecast.ts';
 
@@ -19,12 +19,9 @@ export interface Forecast {
 }
 
 /** Undefined for any other plan. */
-export const forecastOf = (
-  { compute, epsilon }: Plan,
-  policy: Policy,
-  sizeBands: readonly number[],
-): Forecast | undefined => {
-  const training = trainingOf(compute);
+export const forecastOf = (plan: Plan, policy: Policy, sizeBands: readonly number[]): Forecast | undefined => {
+  const { epsilon } = plan;
+  const training = trainingOf(computeOf(plan));
   if (training?.kind !== 'items') return undefined;
   const { kind, features } = training;
   const subjectsNeeded = subjectsNeededFor(kind, features.length, sizeBands.length, Number(epsilon) / 1e6);

@@ -4,7 +4,7 @@ import { expectedError } from './expected-error.ts';
 
 const forecastOf = (plan: object, subjects?: number) =>
   expectedError(
-    stub({ epsilon: 500_000n, cellsPerSubject: 1, group: { cells: [{}, {}] }, ...plan }),
+    stub({ kind: 'query', epsilon: 500_000n, cellsPerSubject: 1, group: { cells: [{}, {}] }, ...plan }),
     { vaults: 1 },
     subjects,
   );
@@ -27,7 +27,7 @@ test.each([
   [50_000, 6000, 0],
 ])('the best %i in a million of %i subjects get %i warnings', (bestPerMillion, subjects, length) =>
   expect(
-    forecastOf({ compute: { program: {}, output: { kind: 'audience', bestPerMillion } } }, subjects),
+    forecastOf({ kind: 'compute', compute: { program: {}, output: { kind: 'audience', bestPerMillion } } }, subjects),
   ).toMatchObject({
     errors: [{}, { figure: '±10' }],
     warnings: Array.from({ length }, () => ({
@@ -41,6 +41,7 @@ test('a large feature drowns the small ones of its vector', () => {
   const features = [1, 1, 1, 1, 2, 1000].map((most) => ({ most }));
   expect(
     forecastOf({
+      kind: 'compute',
       compute: {
         program: { kind: 'features', features },
         output: { kind: 'vector', length: 6, bound: 1000, microRho: 500_000n, names: ['a'] },

@@ -1,7 +1,11 @@
 /** Predicts an answer's noise from the plan alone, for `resolve` and the console. */
 import { noteOf, type Note } from '@scs/protocol/core';
 import {
+  cellLabels,
+  cellsPerSubjectOf,
+  computeOf,
   hasThreshold,
+  measuresOf,
   reportOf,
   trainingOf,
   vectorOf,
@@ -88,12 +92,12 @@ const vectorErrors = (vector: PlanVector, plan: Plan, sum: NoisedSum): NumberErr
 
 const errorsOf = (plan: Plan, sum: NoisedSum): NumberError[] => {
   const vector = vectorOf(plan);
-  const noised = { ...plan, ...sum, vector, threshold: hasThreshold(plan) };
+  const noised = { ...plan, ...sum, cellsPerSubject: cellsPerSubjectOf(plan), vector, threshold: hasThreshold(plan) };
   const width = countHalfWidth(noised);
   const meaning = 'on each count, in 95 of 100 cases';
   return [
     { name: 'each count', subjects: width, advice: RAISE_EPSILON, figure: `±${wholeNumberText(width)}`, meaning },
-    ...(plan.measures ?? []).map((measure) => measureError(measure, noised)),
+    ...(measuresOf(plan) ?? []).map((measure) => measureError(measure, noised)),
     ...(vector ? vectorErrors(vector, plan, sum) : []),
   ];
 };
@@ -129,12 +133,13 @@ interface NoiseForecast {
 }
 
 /** The forecast for an audience of the best subjects, whom a noised threshold selects. */
-const thresholdForecast = ({ compute, epsilon, sql }: Plan, subjectsInVault: number): NoiseForecast => {
+const thresholdForecast = (plan: Plan, subjectsInVault: number): NoiseForecast => {
+  const compute = computeOf(plan);
   const bestPerMillion = compute?.output.kind === 'audience' ? compute.output.bestPerMillion : undefined;
   if (bestPerMillion === undefined) return { errors: [], warnings: [] };
-  const { misses, needs, instead } = sql ? THRESHOLD_IN_SQL : THRESHOLD;
+  const { misses, needs, instead } = plan.kind === 'rows' ? THRESHOLD_IN_SQL : THRESHOLD;
   // A plan's epsilon is in millionths.
-  const overEpsilon = (subjects: number): number => (subjects * MILLION) / Number(epsilon);
+  const overEpsilon = (subjects: number): number => (subjects * MILLION) / Number(plan.epsilon);
   const error = {
     figure: `±${wholeNumberText(overEpsilon(misses))}`,
     meaning: "subjects in the size of each Vault's audience, as a rule",
@@ -164,9 +169,9 @@ const distinctErrors = (errors: readonly ExpectedError[]): ExpectedError[] => {
  * comes from the Vaults' size bands, if they are known.
  */
 export const expectedError = (plan: Plan, sum: NoisedSum, subjectsAtMost = 0): NoiseForecast => {
-  if (reportOf(plan) || trainingOf(plan.compute)) return { errors: [], warnings: [] };
+  if (reportOf(plan) || trainingOf(computeOf(plan))) return { errors: [], warnings: [] };
   const errors = errorsOf(plan, sum);
-  const inCell = subjectsAtMost / plan.group.cells.length;
+  const inCell = subjectsAtMost / cellLabels(plan).length;
   const drowned = errors.filter(({ subjects }) => subjects >= MIN_DROWNED_SUBJECTS && AMPLE_FACTOR * subjects > inCell);
   const threshold = thresholdForecast(plan, subjectsAtMost / sum.vaults);
   return {

@@ -1,12 +1,13 @@
 /** The intervals of `result` contain the truth under the noise that slices really draw (B7). */
 import { expect, test } from 'vitest';
 import { textsOf } from '@scs/protocol/core';
-import { noiseOutput, outputParts, vectorOf, type Plan } from '@scs/protocol/plan';
+import { noiseOutput, outputParts, vectorOf, type Plan, type QueryPlan } from '@scs/protocol/plan';
 import { quantileOfHistogram } from '@scs/protocol/privacy';
 import { decodeTaskResult, encodeTaskResult, withQuantileRanges, type TaskResult } from '@scs/protocol/task';
 import { computing } from '@scs/protocol/testing/compute.ts';
 import { aCatalogueOfNumbers, aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import { ofKind } from '@scs/protocol/testing/plans.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { displayMeasure } from '../spec-query/measures.ts';
 import { vectorSums } from '../spec-query/vector.ts';
@@ -19,12 +20,15 @@ const LEAST_HITS = 181;
 const VAULTS = 3;
 const genesis = aGenesis({ catalogue: aCatalogueOfNumbers() });
 const resolved = (task: TaskBuilder) => resolveTask(task.maxFee('1000').spec(), genesis, [1, 1, 1]);
-const measuring = (measure: object, epsilon: string): Plan =>
-  resolved(
-    aTask()
-      .asking({ groupBy: undefined, measures: [{ kind: 'mean', attribute: 'spend', ...measure }] })
-      .epsilon(epsilon),
-  ).plan;
+const measuring = (measure: object, epsilon: string): QueryPlan =>
+  ofKind(
+    'query',
+    resolved(
+      aTask()
+        .asking({ groupBy: undefined, measures: [{ kind: 'mean', attribute: 'spend', ...measure }] })
+        .epsilon(epsilon),
+    ).plan,
+  );
 
 /** The first Vault holds all data, and each adds its noise. */
 const noisySums = (plan: Plan, exact: readonly bigint[], run: number): bigint[] =>
@@ -39,12 +43,12 @@ const resultOf = (plan: Plan, cell: Omit<TaskResult['cells'][number], 'label'>):
   vaults: VAULTS,
   epsilon: plan.epsilon,
   cellsPerSubject: 1,
-  ...(plan.measures && { measures: plan.measures }),
+  ...(plan.kind === 'query' && plan.measures && { measures: plan.measures }),
 });
 const runs = <T>(one: (run: number) => T): T[] => Array.from({ length: RUNS }, (_, run) => one(run));
 
 const grid = [0, 250, 500, 1000, 2000, 4000, 8000, 10_000];
-const quantilePlan = (rank: string, epsilon: string): Plan => {
+const quantilePlan = (rank: string, epsilon: string): QueryPlan => {
   const plan = measuring({ kind: 'quantile', rank }, epsilon);
   return { ...plan, measures: plan.measures!.map((measure) => ({ ...measure, grid })) };
 };

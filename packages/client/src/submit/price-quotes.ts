@@ -16,7 +16,7 @@ const SMALLEST_BAND = 0;
 const largestBand = ({ fees }: Policy): number => fees.query.perSizeBand.length - 1;
 
 const mostVaultsAsked = ({ coordination }: TaskSpec, { catalogue }: Genesis, plan: Plan): number => {
-  if (plan.join) return plan.join.vaults.length;
+  if (plan.kind === 'join') return plan.join.vaults.length;
   if (plan.vault !== undefined) return 1;
   const domains = catalogue.domains.filter(({ name }) => domainsRead(plan).includes(name));
   const largestOverlap = Math.max(...domains.map(({ overlapBound }) => overlapBound));

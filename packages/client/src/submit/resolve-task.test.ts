@@ -74,6 +74,7 @@ test.each<[object, string[]]>([
   ],
   [
     inPlan({
+      kind: 'join',
       sql: {},
       join: {
         identifier: 'mail',

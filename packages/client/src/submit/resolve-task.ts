@@ -17,10 +17,16 @@ import {
 } from '@scs/protocol/core';
 import { affiliationInGenesis, isPilot, needsCoins, type Genesis, type Policy } from '@scs/protocol/governance';
 import {
+  audienceOf,
+  cellsPerSubjectOf,
+  computeOf,
+  measuresOf,
   noiseSharesText,
   planDigest,
+  runsProgram,
   sharedNoiseOf,
   spendingOf,
+  storedPlan,
   trainingOf,
   withRecordCap,
   type NoiseShares,
@@ -173,7 +179,7 @@ export const resolveTask = (
   checkVaults(plan, quorum, sizeBands, policy);
   const worstCaseBands = largestBands(spec, genesis, plan);
   const quotes = quotesOf(spec, genesis, plan, sizeBands);
-  if (plan.compute) checkModule(spec, plan.compute);
+  if (runsProgram(plan)) checkModule(spec, plan.compute);
   const overLimit = costRejection(plan) ?? loadRejection(plan, sizeBands ?? [0], spec.deadlineSeconds, policy);
   if (overLimit) refuse(overLimit);
   const maxFee = parseSym(spec.maxFee);
@@ -289,8 +295,9 @@ const limitOf = ({ privacy }: Policy, usage: Plan['usage']): ResolvedTask['limit
   return { microRho, epsilon: privacyLoss({ microRho, vaults: 1 }, deltaExponent).epsilon, deltaExponent };
 };
 
-const aboveShareWarnings = ({ microRho, compute }: Plan, share: ResolvedTask['share']): Note[] => {
-  if (microRho <= share.microRho || trainingOf(compute)) return [];
+const aboveShareWarnings = (plan: Plan, share: ResolvedTask['share']): Note[] => {
+  const { microRho } = plan;
+  if (microRho <= share.microRho || trainingOf(computeOf(plan))) return [];
   const text = `The task will be rejected: it takes ${percentText(microRho, share.microRho)} of your share. Lower epsilon.`;
   return [noteOf('rejection-expected', text)];
 };
@@ -349,8 +356,10 @@ const priceLines = ({ price, quotes, maxFee }: ResolvedTask): string[] => {
   ];
 };
 
-const outputLines = ({ measures = [], audience, cellsPerSubject }: Plan): string[] => {
-  const lines = measures.map((measure) => line('measure', measureText(measure)));
+const outputLines = (plan: Plan): string[] => {
+  const audience = audienceOf(plan);
+  const cellsPerSubject = cellsPerSubjectOf(plan);
+  const lines = (measuresOf(plan) ?? []).map((measure) => line('measure', measureText(measure)));
   if (audience)
     lines.push(line('audience', `kept by each Vault for ${audience.expiresSeconds} s, for its operator alone`));
   if (cellsPerSubject > 1) lines.push(line('cells a subject', `${cellsPerSubject}: noise grows with it`));
@@ -398,7 +407,7 @@ export const resolvedJson = (resolved: ResolvedTask, budget?: object): string =>
       ...rest,
       expected: { ...rest.expected, warnings: textsOf(rest.expected.warnings) },
       warnings: textsOf(rest.warnings),
-      plan: { ...plan, epsilon: formatEpsilon(plan.epsilon), microRho: Number(plan.microRho) },
+      plan: { ...storedPlan(plan), epsilon: formatEpsilon(plan.epsilon), microRho: Number(plan.microRho) },
       quotes: quotes.map(({ over, amount }) => ({ over, amount: formatSym(amount) })),
       ...(price && { price: { ...price, amount: formatSym(price.amount) } }),
       maxFee: formatSym(maxFee),

@@ -5,7 +5,7 @@
  */
 import { ifSettable, msg, nearestName, noteOf, type Message, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
-import { noiseSharesOf, sharedNoiseOf, type NoiseShares, type Plan } from '@scs/protocol/plan';
+import { computeOf, noiseSharesOf, sharedNoiseOf, type NoiseShares, type Plan } from '@scs/protocol/plan';
 import {
   largestVaults,
   matchingVaults,
@@ -52,8 +52,10 @@ export interface VaultRequirements extends Pick<TaskSpec, 'class' | 'usage'> {
 
 const NO_PROGRAM = 'does not allow this program';
 
-export const ownProgram = ({ compute }: Plan): string | undefined =>
-  compute?.program.kind === 'module' ? compute.program.digest : undefined;
+export const ownProgram = (plan: Plan): string | undefined => {
+  const program = computeOf(plan)?.program;
+  return program?.kind === 'module' ? program.digest : undefined;
+};
 
 /** Says why a Vault would not take the task, given its slot in each domain. A missing field excludes no Vault. */
 const exclusionReasonOf = (
@@ -193,9 +195,10 @@ export const checkQuorum = (availability: VaultAvailability, quorum: number, pla
       'ProgramNotAllowed',
       `${why} Ask their operators to add ${ownProgram(plan)} to spec.programs of their Vaults.`,
     );
-  const advice = plan.join
-    ? 'A join needs all of its Vaults, so choose others.'
-    : 'Lower spec.coordination.quorum, or write "all".';
+  const advice =
+    plan.kind === 'join'
+      ? 'A join needs all of its Vaults, so choose others.'
+      : 'Lower spec.coordination.quorum, or write "all".';
   throw new ScsError('QuorumUnreachable', able.length > 0 ? `${why} ${advice}` : why);
 };
 

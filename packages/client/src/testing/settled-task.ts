@@ -8,7 +8,7 @@ import { ownName, type CatalogueChange, type OwnAttribute } from '@scs/protocol/
 import { encodeCanonical, explain, formatSym, fromHex, hex, type CertifiedLeaf } from '@scs/protocol/core';
 import { batchKey, decodeBatch, encodeSettlementLeaf, listPath } from '@scs/protocol/economy';
 import { chainIdOf, genesisDigest, type Genesis } from '@scs/protocol/governance';
-import { outputLength, reportLayoutOf, type Plan } from '@scs/protocol/plan';
+import { cellLabels, cellsPerSubjectOf, outputLength, reportLayoutOf, vectorOf, type Plan } from '@scs/protocol/plan';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import { settlementLeafOf } from '@scs/protocol/rules';
 import { suppressCells } from '@scs/protocol/sql';
@@ -75,19 +75,19 @@ const leastShown = (plan: Plan): bigint => BigInt(plan.minimumResultCardinality 
 const COUNTS = [412n, 388n, undefined];
 const resultOf = (record: TaskRecord): TaskResult => ({
   envelope: record.envelope!,
-  cells: record.plan!.group.cells.map(({ label }, i) => ({
+  cells: cellLabels(record.plan!).map((label, i) => ({
     label,
     ...(COUNTS[i] !== undefined && !reportLayoutOf(record.plan!) && { count: COUNTS[i] }),
   })),
   ...(reportLayoutOf(record.plan!) && {
     numbers: suppressCells(reportLayoutOf(record.plan!)!, sumOf(record).numbers, leastShown(record.plan!)),
   }),
-  ...(record.plan!.compute?.output.kind === 'vector' && {
-    vector: { ...record.plan!.compute.output, values: [388n, 3n] },
+  ...(vectorOf(record.plan!) && {
+    vector: { ...vectorOf(record.plan!)!, values: [388n, 3n] },
   }),
   vaults: record.survivors!.length,
   epsilon: record.plan!.epsilon,
-  cellsPerSubject: record.plan!.cellsPerSubject,
+  cellsPerSubject: cellsPerSubjectOf(record.plan!),
 });
 
 const proven = (record: TaskRecord, result: TaskResult): TaskResult => {

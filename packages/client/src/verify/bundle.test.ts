@@ -1,6 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { encodeCanonical, hex } from '@scs/protocol/core';
 import { splitTask } from '@scs/protocol/log';
+import { withStoredPlan } from '@scs/protocol/plan';
 import { readProof, readRound } from '../result/proof.ts';
 import { settledTask } from '../testing/settled-task.ts';
 import { failureOf, stub } from '../testing/stubs.ts';
@@ -35,7 +36,8 @@ test.each([
   });
 });
 
-const decoded = (change: object) => tryDecodeTaskRecord({ value: hex(encodeCanonical({ ...record, ...change })) });
+const decoded = (change: object) =>
+  tryDecodeTaskRecord({ value: hex(encodeCanonical({ ...withStoredPlan(record), ...change })) });
 
 test('a record may have the fields of rare events', () => {
   const rare = {
@@ -84,11 +86,11 @@ test.each([
 test("a wide record's lists must be those that its head names", () => {
   const wide = { ...record, wide: true as const };
   const value = hex(splitTask(wide).head);
-  const { task: leaf } = decodeBundle({ ...files, 'parts.json': encodeCanonical(wide) });
+  const { task: leaf } = decodeBundle({ ...files, 'parts.json': encodeCanonical(withStoredPlan(wide)) });
   expect(decodeTaskRecord({ ...leaf, value })).toEqual(wide);
-  expect(() => decodeTaskRecord({ value, lists: encodeCanonical({ ...wide, parts: wide.parts.slice(1) }) })).toThrow(
-    'parts.json',
-  );
+  expect(() =>
+    decodeTaskRecord({ value, lists: encodeCanonical({ ...withStoredPlan(wide), parts: wide.parts.slice(1) }) }),
+  ).toThrow('parts.json');
 });
 
 const { signal } = new AbortController();

@@ -6,7 +6,15 @@
  */
 import { isCanonicallyEqual, verifyStatement, versionHas } from '@scs/protocol/core';
 import { sideOf, type Policy } from '@scs/protocol/governance';
-import { noiseSharesOf, reportLayoutOf, vectorOf, type Plan } from '@scs/protocol/plan';
+import {
+  cellLabels,
+  cellsPerSubjectOf,
+  measuresOf,
+  noiseSharesOf,
+  reportLayoutOf,
+  vectorOf,
+  type Plan,
+} from '@scs/protocol/plan';
 import { outputSize, suppressCells } from '@scs/protocol/sql';
 import { blobDigest, type TaskRecord, type TaskResult } from '@scs/protocol/task';
 import {
@@ -132,7 +140,8 @@ export const sealedResultCheck = ({ record, bundle }: VerifyContext): ProofCheck
  * A cell with a count has one value per measure, and a quantile must lie on its grid. A suppressed
  * cell has no values.
  */
-const cellMatchesPlan = ({ count, values = [] }: TaskResult['cells'][number], { measures = [] }: Plan): boolean => {
+const cellMatchesPlan = ({ count, values = [] }: TaskResult['cells'][number], plan: Plan): boolean => {
+  const measures = measuresOf(plan) ?? [];
   if (count === undefined) return values.length === 0;
   if (values.length !== measures.length) return false;
   return measures.every(
@@ -172,12 +181,12 @@ export const shapeProblem = ({ plan, envelope, survivors }: TaskRecord, result: 
   const showsSmallCell = result.cells.some(({ count }) => count !== undefined && count < threshold);
   return firstProblem(
     mismatchProblem('the envelope', result.envelope === envelope),
-    differenceProblem('the list of cells', result.cells.map(labelOf), plan.group.cells.map(labelOf)),
+    differenceProblem('the list of cells', result.cells.map(labelOf), cellLabels(plan)),
     mismatchProblem('the number of Vaults', result.vaults === survivors?.length),
     differenceProblem('the share of the noise', result.noiseShares ?? null, shares ?? null),
     mismatchProblem('epsilon', result.epsilon === plan.epsilon),
-    mismatchProblem('the number of cells a subject may enter', result.cellsPerSubject === plan.cellsPerSubject),
-    differenceProblem('the list of measures', result.measures ?? [], plan.measures ?? []),
+    mismatchProblem('the number of cells a subject may enter', result.cellsPerSubject === cellsPerSubjectOf(plan)),
+    differenceProblem('the list of measures', result.measures ?? [], measuresOf(plan) ?? []),
     mismatchProblem('the list of numbers', reportFits(result, plan, threshold)),
     mismatchProblem('the vector', vectorMatchesPlan(result, plan)),
     result.cells.every((c) => cellMatchesPlan(c, plan)) ? undefined : 'a cell has not the values of the plan',

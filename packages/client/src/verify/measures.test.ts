@@ -1,4 +1,5 @@
 /** Tests how `verify` checks the sums, means and quantiles of a sealed result (B7, S5). */
+import { measuresOf } from '@scs/protocol/plan';
 import { beforeAll, expect, test } from 'vitest';
 import type { TaskResult } from '@scs/protocol/task';
 import { aCatalogueOfNumbers, aGenesis } from '@scs/protocol/testing/genesis.ts';
@@ -29,7 +30,7 @@ beforeAll(async () => {
 
 const failing = (changes: Partial<TaskResult>): string[] => {
   const { task, genesis, files, chain, record } = settled;
-  const result = { ...settled.result, measures: record.plan!.measures!, ...changes };
+  const result = { ...settled.result, measures: measuresOf(record.plan)!, ...changes };
   const input = { task, genesis, bundle: decodeBundle(files), opening: { kind: 'opened', result }, chain } as const;
   return failedChecks(verifyTask(input)).map(({ name }) => name);
 };
@@ -45,7 +46,7 @@ test.each<[string, () => Partial<TaskResult>]>([
   ['a value too few', () => ({ cells: cells([123_456n], 'under_45', 412n) })],
   [
     'other bounds',
-    () => ({ measures: settled.record.plan!.measures!.map((m) => (m.kind === 'quantile' ? m : { ...m, high: 1 })) }),
+    () => ({ measures: measuresOf(settled.record.plan)!.map((m) => (m.kind === 'quantile' ? m : { ...m, high: 1 })) }),
   ],
 ])('%s: the line of the opening fails', (_, changes) => expect(failing(changes())).toEqual(['opening']));
 

@@ -5,7 +5,7 @@
 import { isCanonicallyEqual, parseSym } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';
 import { isTaskIdOf, sealedModelDigest, signedName, termsOf, type TaskResult } from '@scs/protocol/task';
-import { isTrainable, trainingOf, trainingStep } from '@scs/protocol/plan';
+import { computeOf, isTrainable, trainingOf, trainingStep } from '@scs/protocol/plan';
 import { frozenTrainingStep } from '@scs/protocol/rules';
 import { check, skipCheck, type ProofCheck } from './check.ts';
 import {
@@ -67,7 +67,7 @@ const resultOf = (round: VerifyContext | undefined): TaskResult | undefined =>
 /** Recomputes a round's model from its sums, and says if the result has another. */
 const stepProblem = (round: VerifyContext, number: number, before: VerifyContext | undefined): string | undefined => {
   const result = resultOf(round);
-  const compute = round.record().plan?.compute;
+  const compute = computeOf(round.record().plan);
   const training = trainingOf(compute);
   if (!result || !training || compute?.output.kind !== 'vector') return `round ${number} has no result of a training`;
   // With too few subjects, neither sums nor a model are shown (S5).

@@ -3,6 +3,7 @@
  * total, and the Vault signs a commitment to it. Commitments can be added up, so these checks are
  * arithmetic and rely on no enclave. A join has other checks, in join.ts.
  */
+import { measuresOf } from '@scs/protocol/plan';
 import {
   masksProblem,
   releasedSum,
@@ -24,7 +25,7 @@ const NO_PROOF = 'the aggregate has no proof of its sum';
  * or what a joiner committed to.
  */
 export const numbersProblem = (record: TaskRecord, result: TaskResult): string | undefined => {
-  if (record.plan?.join) return joinedProblem(record, result);
+  if (record.plan?.kind === 'join') return joinedProblem(record, result);
   const commitment = releasedSum(record);
   return record.plan && commitment && verifyResultOpening(result, record.plan, commitment)
     ? undefined
@@ -32,8 +33,9 @@ export const numbersProblem = (record: TaskRecord, result: TaskResult): string |
 };
 
 const numbersClaim = ({ plan }: TaskRecord): string => {
-  if (plan?.join) return 'the result is the one that the joiner committed to, and that a challenge would replay';
-  const hasQuantile = plan?.measures?.some(({ kind }) => kind === 'quantile');
+  if (plan?.kind === 'join')
+    return 'the result is the one that the joiner committed to, and that a challenge would replay';
+  const hasQuantile = measuresOf(plan)?.some(({ kind }) => kind === 'quantile');
   const caveat = hasQuantile ? ' (quantiles rest on the line aggregate)' : '';
   return `each count and sum in the result opens that commitment${caveat}`;
 };
@@ -41,7 +43,12 @@ const numbersClaim = ({ plan }: TaskRecord): string => {
 const numbersCheck = ({ opening }: VerifyContext, record: TaskRecord): ProofCheck => {
   const proves = numbersClaim(record);
   if (opening.kind === 'skipped') return skipCheck('numbers', 'recomputation', proves, opening.why);
-  if (opening.kind === 'opened' && record.plan && !record.plan.join && !showsNumbers(record.plan, opening.result))
+  if (
+    opening.kind === 'opened' &&
+    record.plan &&
+    record.plan.kind !== 'join' &&
+    !showsNumbers(record.plan, opening.result)
+  )
     return skipCheck('numbers', 'recomputation', proves, 'the result shows no number');
   return check('numbers', 'recomputation', proves, () =>
     opening.kind === 'failed' ? opening.problem : numbersProblem(record, opening.result),
@@ -53,7 +60,7 @@ export const sumChecks = (verifying: VerifyContext): readonly ProofCheck[] => {
   const { bundle, digest } = verifying;
   const record = tryDecodeTaskRecord(bundle.task);
   if (!record?.masked) return [];
-  if (record.plan?.join) return joinChecks(verifying, record, numbersCheck(verifying, record));
+  if (record.plan?.kind === 'join') return joinChecks(verifying, record, numbersCheck(verifying, record));
   const { sum } = bundle.evidence.aggregate.evidence;
   return [
     check(

@@ -7,7 +7,7 @@ import * as z from 'zod';
 import { decodeCanonical, fromHex, hex, rejectionCodes, unlessMalformed, type Rejection } from '@scs/protocol/core';
 import { SignedChips } from '@scs/protocol/governance';
 import { splitTask, taskOfLeaf } from '@scs/protocol/log';
-import { Plan } from '@scs/protocol/plan';
+import { StoredPlan } from '@scs/protocol/plan';
 import { TaskSpec, taskStates } from '@scs/protocol/resources';
 import {
   EnclaveReady,
@@ -107,7 +107,7 @@ const record = {
     .exactOptional(),
   resumedAt: time.exactOptional(),
   readmission: z.strictObject({ height: u64, time }).exactOptional(),
-  plan: Plan.exactOptional(),
+  plan: StoredPlan.exactOptional(),
   training: Training.exactOptional(),
   reservedEpoch: z.int().min(0).exactOptional(),
   replenished: z.int().min(1).exactOptional(),

@@ -3,13 +3,14 @@
  * of SYM, rounded up. None depends on how many records were eligible, matched or left out.
  */
 import type { Policy } from '../../governance/policy.ts';
-import type { Plan } from '../../plan/plan.ts';
+import type { Plan, ProgramPlan } from '../../plan/plan.ts';
 import { bandSubjects, fuelOf } from '../resolution/compute-load.ts';
 
 export interface PricedVault {
   readonly sizeBand: number;
 }
-export type PricedPlan = Pick<Plan, 'epsilon' | 'compute' | 'priceFactor'>;
+/** The fields that decide a price. A quote knows them before there is a plan. */
+export type PricedPlan = Pick<Plan, 'epsilon' | 'priceFactor'> & Partial<Pick<ProgramPlan, 'compute'>>;
 export interface Price {
   /** The part that is owed only if the task has a result. */
   readonly result: bigint;

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import type { OdometerRecord } from '../../log/state.ts';
-import type { Plan } from '../../plan/plan.ts';
 import { BudgetState, DOMAIN } from '../../testing/privacy/budget-state.ts';
 import { aPolicyWith } from '../../testing/privacy/shared-noise.ts';
 import {
@@ -14,6 +13,7 @@ import {
   wholeMicroRho,
   type OdometerUse,
 } from './odometer.ts';
+import { aQueryPlan } from '../../testing/plans.ts';
 
 const policyWith = (each: bigint) => ({
   privacy: { subjectLimitMicroRho: { personal: 0n, marketing: each, analytics: 0n, training: 0n } },
@@ -36,7 +36,7 @@ test.each([
 
 const VAULT = 'alder/shoppers';
 const KEY = { vault: VAULT, usage: 'marketing', domain: DOMAIN } as const;
-const USE: OdometerUse = { vault: VAULT, plan: { usage: 'marketing', domain: DOMAIN, microRho: 10n } };
+const USE: OdometerUse = { vault: VAULT, plan: aQueryPlan({ domain: DOMAIN, microRho: 10n }) };
 const HALVES = aPolicyWith({ actorShareBasisPoints: 5000 });
 const stored = (state: BudgetState, domain = DOMAIN) => state.get('odometer', `${VAULT}/marketing/${domain}`);
 
@@ -100,7 +100,7 @@ describe('S4: a task that reads a second domain', () => {
     { name: 'in its own alone', task: { vaultPart: 100n }, reserved: [10n, undefined] },
   ])('is charged $name', ({ task, reserved }) => {
     const state = new BudgetState();
-    reserveOdometers(state, useOf({ ...task, plan: crossing.plan as Plan }, VAULT), 'ann');
+    reserveOdometers(state, useOf({ ...task, plan: crossing.plan }, VAULT), 'ann');
     expect([stored(state)?.reserved, stored(state, 'retail')?.reserved]).toEqual(reserved);
   });
 });

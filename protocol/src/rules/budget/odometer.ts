@@ -10,8 +10,7 @@
  * A task first reserves its cost, and later settles what it has spent. Each actor may take only a
  * share of the limit: `byActor` counts its use, and `reservedBy` the part that is only reserved.
  */
-import { planOfVault } from '../../plan/join.ts';
-import { domainsRead, type Plan } from '../../plan/plan.ts';
+import { domainsRead, planOfVault, type Plan } from '../../plan/plan.ts';
 import { overlapOf, usages, type Policy, type Usage } from '../../governance/policy.ts';
 import { confirmedSideOf, sideOf } from '../../governance/side.ts';
 import type { OwnCharge } from '../../log/commands.ts';
@@ -235,7 +234,7 @@ export const headroomFor = (
 /** A task's use of a Vault. */
 export interface OdometerUse {
   readonly vault: string;
-  readonly plan: Pick<Plan, 'usage' | 'domain' | 'crossed' | 'join' | 'microRho'>;
+  readonly plan: Plan;
   /**
    * A subject's limit in each Vault. Only its presence matters here: a task from before
    * protocol version 3 lacks it, and is charged in each domain that it reads (rule S4).

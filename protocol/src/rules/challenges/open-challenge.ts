@@ -166,9 +166,9 @@ const accept = (
   const task = inWindow(found, ctx.time);
   if ('reason' in task) return task;
   const challengerSide = sideOf(account, draft.must('actor', account));
-  const named = task.plan.join ? stepsOfJoin(task, spec, challengerSide, ctx) : stepsOf(task, spec);
+  const named = task.plan.kind === 'join' ? stepsOfJoin(task, spec, challengerSide, ctx) : stepsOf(task, spec);
   // A join's steps are not filtered, and `stepsOfJoin` has already checked that one is left.
-  const steps = 'reason' in named || task.plan.join ? named : leftToReview(task, named, challengerSide);
+  const steps = 'reason' in named || task.plan.kind === 'join' ? named : leftToReview(task, named, challengerSide);
   if ('reason' in steps) return steps;
   const amount = bondFor(draft, task, account, spec, ctx);
   if (typeof amount !== 'bigint') return amount;

@@ -127,7 +127,7 @@ export const askForReviews = (
   keepProgram(draft, task, slotTime(deadline + PERIODS_WITH_MARGIN * periodMs(task, ctx)));
   for (const { step } of steps) {
     // The reviews of a join need each other, so none waits in a queue.
-    if (step === AGGREGATION || task.plan?.join) startReview(draft, draft.must('task', task.uid), step, ctx);
+    if (step === AGGREGATION || task.plan?.kind === 'join') startReview(draft, draft.must('task', task.uid), step, ctx);
     else enqueue(draft, reviewQueueOf(step), [task.uid]);
     advanceReviewQueue(draft, step, ctx);
   }

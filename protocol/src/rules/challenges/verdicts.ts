@@ -121,7 +121,7 @@ const challengerBasisPoints = (
   offender: string,
   ctx: RuleContext,
 ): bigint => {
-  if (task.plan?.join && sideOf(challenger, draft.must('actor', challenger)).includes(offender)) return 0n;
+  if (task.plan?.kind === 'join' && sideOf(challenger, draft.must('actor', challenger)).includes(offender)) return 0n;
   return BigInt(challengePolicy(policyOf(ctx, task.policyVersion)).shareBasisPoints);
 };
 

@@ -27,7 +27,7 @@ const classes = {
 
 export const rulesOfClass = (name: TaskClass): TaskClassRules | undefined => classes[name];
 
-/** A plan does not store its class, but its shape determines it. */
+/** A plan does not store its class, but its program determines it. */
 export const rulesOfPlan = ({ compute }: PricedPlan): TaskClassRules => {
   if (!compute) return classes.query;
   return compute.round || trainingOf(compute) ? classes.train : classes.compute;

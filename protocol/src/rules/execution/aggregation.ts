@@ -159,7 +159,8 @@ const sumFault = (
   { evidence: { sum, joined } }: SignedAggregateEvidence,
   ctx: RuleContext,
 ): Fault | undefined => {
-  if (task.plan?.join) return joined && !sum ? undefined : invalid('a join commits to its result, and has no sum');
+  if (task.plan?.kind === 'join')
+    return joined && !sum ? undefined : invalid('a join commits to its result, and has no sum');
   if (joined) return invalid('the task is no join');
   if (!task.masked) return sum && invalid('the task was dispatched without masks');
   if (!sum) return invalid('the aggregate has no proof of its sum');

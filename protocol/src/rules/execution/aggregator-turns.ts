@@ -28,7 +28,8 @@ const MANY_ROWS = 100_000;
 export const turnEnd = (task: TaskRecord, ctx: RuleContext): number => {
   const policy = policyOf(ctx, task.policyVersion);
   const { aggregatorReplaceMs, executionMs } = policy.windows;
-  const isLargeJoin = task.plan?.join && task.parts.some(({ sizeBand }) => bandSubjects(policy, sizeBand) > MANY_ROWS);
+  const isLargeJoin =
+    task.plan?.kind === 'join' && task.parts.some(({ sizeBand }) => bandSubjects(policy, sizeBand) > MANY_ROWS);
   const turnMs = isLargeJoin ? Math.max(aggregatorReplaceMs, executionMs) : aggregatorReplaceMs;
   return Math.min(slotTime(ctx.time + turnMs), task.finalDeadline);
 };

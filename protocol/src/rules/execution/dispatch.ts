@@ -16,7 +16,6 @@ import {
   type EnvelopeVault,
   type TaskEnvelope,
 } from '../../task/envelope.ts';
-import { encodePlan } from '../../plan/plan.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { sideOf } from '../../governance/side.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
@@ -32,6 +31,7 @@ import { AGGREGATORS } from '../common/members.ts';
 import { transitioned, saveTask } from '../common/lifecycle.ts';
 import { priceOf } from '../admission/pricing.ts';
 import { quorumRejection } from './vault-answer.ts';
+import { encodePlan } from '../../plan/encoding.ts';
 
 const MAX_AGGREGATORS = 16;
 

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { parseSym } from '../../core/amounts.ts';
 import { decodeEnvelope, envelopeDigest, envelopeKey } from '../../task/envelope.ts';
 import { explain } from '../../core/rejection.ts';
-import { decodePlan } from '../../testing/plans.ts';
 import { aGenesis, vaultNames } from '../../testing/genesis.ts';
 import { actorKey, digestOf } from '../../testing/keys.ts';
 import { answerCommand, releaseCommand } from '../../testing/statements.ts';
@@ -12,6 +11,8 @@ import { World } from '../../testing/world.ts';
 import { rankAggregators } from './dispatch.ts';
 import { verifyStatement } from '../../core/statements.ts';
 import { releaseStatementOf } from './release.ts';
+import { decodePlan } from '../../plan/encoding.ts';
+import { fromHex } from '../../core/encoding/bytes.ts';
 
 const [alder, birch, cedar] = vaultNames as [string, string, string];
 const odometer = (world: World, vault: string) => world.state.must('odometer', `${vault}/marketing/retail.purchase`);
@@ -134,7 +135,7 @@ describe('E1, E2: the envelope', () => {
     expect(envelope.vaults.map(({ vault, reservedMicroRho }) => [vault, reservedMicroRho])).toEqual(
       vaultNames.map((v) => [v, 125_000n]),
     );
-    expect(decodePlan(envelope.plan)).toEqual(task.plan);
+    expect(decodePlan(fromHex(envelope.plan))).toEqual(task.plan);
   });
   test("C3: it refers to snapshot and consents by the commitments of each Vault's answer", () => {
     const { world, uid } = dispatched();

@@ -21,6 +21,7 @@ import type { World } from '../../testing/world.ts';
 import { bandSubjects } from '../resolution/compute-load.ts';
 import { isTerminal } from '../common/lifecycle.ts';
 import { nextRound } from './training.ts';
+import { computeOf } from '../../plan/plan.ts';
 
 const [alder, birch, cedar] = vaultNames as [string, string, string];
 /** A Vault of band 1, and the fuel of two features for its subjects. */
@@ -100,7 +101,7 @@ describe('a training that goes well', () => {
     world.block(aggregate);
     const left = aggregate.aggregate.evidence.next!;
     expect(world.state.get('model', uid)).toEqual(left);
-    expect(world.task(next()).plan?.compute?.round).toEqual({ index: 1, parameters: sealedModelDigest(left) });
+    expect(computeOf(world.task(next()).plan)?.round).toEqual({ index: 1, parameters: sealedModelDigest(left) });
   });
 
   test('I3: rounds settle in the epochs in which they are verified, and outlive the signature', () => {

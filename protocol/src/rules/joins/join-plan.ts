@@ -9,7 +9,7 @@ import { identifiersOf } from '../../catalogue/identifiers.ts';
 import { unapprovedSides } from '../../catalogue/joined-tables.ts';
 import { overlapOf, type Policy } from '../../governance/policy.ts';
 import type { JoinedVault } from '../../plan/join.ts';
-import type { Plan } from '../../plan/plan.ts';
+import type { PlanOf, PlanTerms } from '../../plan/plan.ts';
 import type { TaskSpec, TaskTerms } from '../../resources/task.ts';
 import { invalid, refused, resolved, type ColumnRead, type Resolved } from '../resolution/outcome.ts';
 import type { Resolution } from '../resolution/semantics.ts';
@@ -36,7 +36,7 @@ export const joinSpecProblem = ({ join, sql, coordination }: TaskSpec): string |
     : `all Vaults of a join must deliver, so spec.coordination.quorum must be ${names.length}`;
 };
 
-const sidesProblem = (plan: Plan, vaults: readonly JoinedVault[], { tables }: JoinedSides): string | undefined => {
+const sidesProblem = (plan: PlanTerms, vaults: readonly JoinedVault[], { tables }: JoinedSides): string | undefined => {
   const domains = tables.flatMap((ofSide) => ofSide.slice(0, 1));
   const stray = vaults.find(({ domain }) => !domains.includes(domain));
   if (stray) return `spec.join names ${stray.vault} for ${stray.domain}, which spec.sql does not read`;
@@ -60,16 +60,19 @@ const largestOverlapBound = (catalogue: Catalogue, { tables }: JoinedSides): num
   return Math.max(...domains.map(({ overlapBound }) => overlapBound));
 };
 
-/** Completes the resolution of a report. `sides` is undefined if it is no join. */
+/** Refuses `spec.join` beside SQL that is no join. */
+export const withoutJoin = <T>(resolution: Resolved<T>, { join }: Pick<TaskTerms, 'join'>): Resolved<T> =>
+  resolution.ok && join ? invalid('spec.sql matches nobody across Vaults; leave spec.join out') : resolution;
+
+/** Completes the resolution of a join with the Vaults that `spec.join` names. */
 export const withJoin = (
-  resolution: Resolved<Resolution>,
+  resolution: Resolved<Resolution<Omit<PlanOf<'join'>, 'join'>>>,
   { join }: Pick<TaskTerms, 'join'>,
-  sides: JoinedSides | undefined,
+  sides: JoinedSides,
   catalogue: Catalogue,
   policy: Policy,
-): Resolved<Resolution> => {
+): Resolved<Resolution<PlanOf<'join'>>> => {
   if (!resolution.ok) return resolution;
-  if (!sides) return join ? invalid('spec.sql matches nobody across Vaults; leave spec.join out') : resolution;
   if (!join) return invalid('spec.sql matches people across Vaults, so spec.join must name those Vaults');
   const { plan } = resolution.value;
   const problem = sidesProblem(plan, join.vaults, sides);

@@ -13,6 +13,7 @@ import type { TaskRecord } from '../../task/task-record.ts';
 import { aggregatorOf, type DispatchedTask } from '../../task/task-stages.ts';
 import { enterprisesDown } from '../challenges/outages.ts';
 import type { RuleContext } from '../common/context.ts';
+import { joinOf } from '../../plan/plan.ts';
 
 /**
  * Picks the host of the replay among those that all Vaults allow. The doubted host replays its own
@@ -42,7 +43,7 @@ export const reviewsEndingWith = ({ plan, reviews = [] }: TaskRecord, endedStep:
   // A slice that has its finding stayed only to hand over its rows.
   if (endedStep === JOIN) return running.flatMap(({ step, finding }) => (finding ? [{ step, finding }] : []));
   // The join can't be replayed without the rows of one of its slices.
-  const isSliceOfJoin = plan?.join?.vaults.some(({ vault }) => vault === endedStep);
+  const isSliceOfJoin = joinOf(plan)?.vaults.some(({ vault }) => vault === endedStep);
   const isJoinRunning = running.some(({ step }) => step === JOIN);
   return isSliceOfJoin && isJoinRunning ? [{ step: JOIN, finding: 'ReviewLapsed' }] : [];
 };

@@ -6,8 +6,7 @@ import type { Rejection } from '../../core/rejection.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { sideOf } from '../../governance/side.ts';
 import type { VaultRecord } from '../../log/state.ts';
-import { planOfVault, type PlanJoin } from '../../plan/join.ts';
-import { tablesRead, tablesUsed, type Plan } from '../../plan/plan.ts';
+import { planOfVault, tablesRead, tablesUsed, type PlanOf } from '../../plan/plan.ts';
 import { matchingRefusal, permittedHosts } from '../../resources/matching.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
 import { useRefusal } from '../budget/consent.ts';
@@ -18,7 +17,7 @@ import { AGGREGATORS } from '../common/members.ts';
 import { isActiveEnterprise } from '../members/active-enterprise.ts';
 import { budgetExhausted, type VaultSelectionResult } from '../resolution/vault-selection.ts';
 
-type JoinPlan = Plan & { readonly join: PlanJoin };
+type JoinPlan = PlanOf<'join'>;
 type JoinTask = Pick<TaskRecord, 'spec' | 'affiliation' | 'joinHosts'>;
 
 /** Returns why the Vault's offer does not allow this join, or undefined. */

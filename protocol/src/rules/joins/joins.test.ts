@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { explain } from '../../core/rejection.ts';
-import { encodePlan } from '../../plan/plan.ts';
 import { resolveTerms } from '../classes/task-classes.ts';
 import { asCertified } from '../resolution/compute-load.ts';
 import { MAX_JOINED_VAULTS } from '../../sql/join/plan.ts';
@@ -16,6 +15,9 @@ import { aTask, type TaskBuilder } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
 import { priceOf } from '../admission/pricing.ts';
 import { MAX_NARROW } from '../resolution/width.ts';
+import { encodePlan } from '../../plan/encoding.ts';
+import { joinOf, sqlOf } from '../../plan/plan.ts';
+import { aQueryPlan } from '../../testing/plans.ts';
 
 const reasonOf = (world: World, uid: string): string => {
   const { rejection, state } = world.task(uid);
@@ -35,7 +37,7 @@ test('J1, J5: a join charges each Vault in its own domain, and settles at the pr
   const world = joiningWorld();
   const task = world.runTo(world.submit(aJoin([CEDAR, ALDER, BIRCH])), 'completed');
   expect(task).toMatchObject({ state: 'completed', survivors: vaultNames, joined: expect.any(String) });
-  expect(task.plan!.join!.vaults.map(({ vault }) => vault)).toEqual(vaultNames);
+  expect(joinOf(task.plan)!.vaults.map(({ vault }) => vault)).toEqual(vaultNames);
   expect(task.charge).toBe(priceOf(world.genesis.policy, task.parts, { epsilon: task.plan!.epsilon }));
   const spent = { reserved: 0n, spent: task.plan!.microRho };
   expect([odometer(world, ALDER, BRAND), odometer(world, BIRCH, DOMAIN)]).toMatchObject([spent, spent]);
@@ -107,7 +109,7 @@ test.each([10, 11])(
     const world = joiningWorld({ protocolVersion });
     const { spec, plan, epoch } = world.task(world.submit(aJoin()));
     const own = resolveTerms(spec, world.genesis.catalogue, world.genesis.policy, epoch);
-    expect('revised' in plan!.sql!).toBe(protocolVersion === 11);
+    expect('revised' in sqlOf(plan!)!).toBe(protocolVersion === 11);
     expect(own.ok && encodePlan(asCertified(own.value.plan, plan))).toEqual(encodePlan(plan!));
   },
 );
@@ -202,9 +204,7 @@ test('J4: the evidence of a join commits to its result, and that of a sum does n
   const world = joiningWorld();
   const uid = released(world);
   world.aggregatorReady(uid);
-  const { plan, ...task } = world.task(uid);
-  const { join: _, ...ofSum } = plan!;
-  const command = aggregateCommand(world, { ...task, plan: ofSum }, world.aggregator(uid).address);
+  const command = aggregateCommand(world, { ...world.task(uid), plan: aQueryPlan() }, world.aggregator(uid).address);
   expect(world.faultOf(command)).toBe('EvidenceInvalid');
 });
 

@@ -17,8 +17,8 @@ export const endWithdrawnJoins = (draft: Draft, offer: VaultRecord, ctx: RuleCon
     if (!task) continue;
     const { plan, state, survivors } = task;
     const isOpen = (state === 'resolving' || state === 'dispatched') && !survivors;
-    if (!isOpen || !plan?.join?.vaults.some((joined) => joined.vault === vault)) continue;
-    const refusal = offerRefusal(offer, task, { ...plan, join: plan.join });
+    if (!isOpen || plan?.kind !== 'join' || !plan.join.vaults.some((joined) => joined.vault === vault)) continue;
+    const refusal = offerRefusal(offer, task, plan);
     if (refusal)
       endTask(draft, task, 'rejected', { code: 'VaultRefused', vaults: [{ vault, ...refusal }] }, ctx, enterprise);
   }

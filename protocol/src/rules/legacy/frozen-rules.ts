@@ -6,6 +6,7 @@
 // The plugin unpacks a package only at its first use, and knows packages by name.
 import { load, type Release10, type Terms } from '@scs/protocol/release-10-rules';
 import { LAST_FROZEN_PROTOCOL } from '../../core/protocol-version.ts';
+import { unflattenPlan } from '../../plan/legacy/flat-plan.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { State } from '../../log/state.ts';
 import type { RuleSet } from '../common/rule-set.ts';
@@ -31,7 +32,8 @@ const VERSIONS_OF_PLANS = [LAST_FROZEN_PROTOCOL, 4];
 export function* frozenPlans(...terms: Terms): Generator<Plan> {
   for (const version of VERSIONS_OF_PLANS) {
     const resolved = release10().resolveTerms(...terms, version);
-    if (resolved.ok) yield resolved.value.plan;
+    // The frozen rules give the flat form, whatever their declaration says.
+    if (resolved.ok) yield unflattenPlan(resolved.value.plan) as Plan;
   }
 }
 

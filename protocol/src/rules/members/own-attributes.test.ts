@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest';
 import { termsOf } from '../../task/authorization.ts';
 import type { VaultOffer } from '../../log/commands.ts';
 import { parseOwnName, ownOfManifest, type OwnAttributesRecord } from '../../catalogue/own-attributes.ts';
-import { Plan, planDigest } from '../../plan/plan.ts';
+import { Plan } from '../../plan/plan.ts';
 import { explain } from '../../core/rejection.ts';
 import { OwnAttribute } from '../../catalogue/own-attribute-spec.ts';
 import { aCatalogue, aPolicy, vaultNames } from '../../testing/genesis.ts';
@@ -15,6 +15,8 @@ import { anOffer, registerCommand } from '../../testing/statements.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
 import { resolveQuery } from '../spec-query/query-plan.ts';
+import { planDigest } from '../../plan/encoding.ts';
+import { ofKind } from '../../testing/plans.ts';
 
 const [ours, theirs] = vaultNames as [string, string, string];
 const kind = (more: object = {}): OwnAttribute =>
@@ -187,7 +189,7 @@ describe('S3: in the log', () => {
     say(world);
     say(world, kind({ local: 'SHOP' }));
     passEpoch(world);
-    expect(ask(world).plan?.group.column).toBe('local/string/SHOP');
+    expect(ofKind('query', ask(world).plan).group.column).toBe('local/string/SHOP');
     say(world);
     say(world, kind({ local: 'SHOP' }));
     passEpoch(world);

@@ -4,14 +4,14 @@
  */
 import { economyOf } from '../../economy/parameters.ts';
 import { featuresOf, MAX_KEPT_VALUES, type PlanCompute, type PlanProgram } from '../../plan/compute-plan.ts';
-import { withRecordCap, type Plan } from '../../plan/plan.ts';
+import { runsProgram, sqlOf, withRecordCap, type Plan, type PlanOf } from '../../plan/plan.ts';
 import { withSharedNoise } from '../../plan/shared-noise.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { programMs } from '../../plan/programs/limits.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import { costProblem, priceFactorOf } from '../../sql/cost/expensive-plans.ts';
 import { joinWork } from '../../sql/join/circuit.ts';
-import { isJoin, unrevised } from '../../sql/join/plan.ts';
+import { unrevised } from '../../sql/join/plan.ts';
 import { subjectsOfBand } from '../settlement/dividend-pots.ts';
 
 /** The fuel that a built-in program is charged per feature and subject. */
@@ -45,15 +45,8 @@ const GATES_PER_MS = 3_000_000;
 const leastSubjects = (policy: Policy, sizeBand: number): number =>
   sizeBand > 0 ? bandSubjects(policy, sizeBand - 1) : 0;
 
-/** Returns 0 for a plan that is no join. */
-const joinerMs = ({ sql, join }: Pick<Plan, 'sql' | 'join'>, rows: number): number => {
-  if (!sql || !join || !isJoin(sql)) return 0;
-  const gatesPerRow = joinWork(sql, join.vaults);
-  return (gatesPerRow * rows) / GATES_PER_MS;
-};
-
-const joinRejection = (plan: Pick<Plan, 'sql' | 'join'>, rows: number, allowedMs: number): Rejection | undefined => {
-  const ms = joinerMs(plan, rows);
+const joinRejection = ({ sql, join }: PlanOf<'join'>, rows: number, allowedMs: number): Rejection | undefined => {
+  const ms = (joinWork(sql, join.vaults) * rows) / GATES_PER_MS;
   if (ms < allowedMs) return undefined;
   const problem = `for Vaults of over ${rows} subjects in all, the joiner would take ${Math.ceil(ms / 1000)} s, and the policy's window and deadlineSeconds leave ${Math.floor(allowedMs / 1000)} s; ask for fewer cells, days or Vaults`;
   return { code: 'SpecInvalid', problem };
@@ -64,17 +57,18 @@ const joinRejection = (plan: Pick<Plan, 'sql' | 'join'>, rows: number, allowedMs
  * them, before anything is reserved.
  */
 export const loadRejection = (
-  plan: Pick<Plan, 'compute' | 'sql' | 'join'>,
+  plan: Plan,
   sizeBands: readonly number[],
   deadlineSeconds: number,
   policy: Policy,
 ): Rejection | undefined => {
   const allowedMs = Math.min(policy.windows.executionMs, 1000 * deadlineSeconds);
-  if (!plan.compute) {
+  if (plan.kind === 'join') {
     // A joiner works only on the rows that there are, so this is a lower bound of its work.
     const rows = sizeBands.reduce((sum, band) => sum + leastSubjects(policy, band), 0);
     return joinRejection(plan, rows, allowedMs);
   }
+  if (!runsProgram(plan)) return undefined;
   const subjects = Math.max(...sizeBands.map((band) => bandSubjects(policy, band)));
   const problem = loadProblem(plan.compute, subjects, allowedMs);
   return problem === undefined
@@ -82,13 +76,15 @@ export const loadRejection = (
     : { code: 'SpecInvalid', problem: `in a Vault of up to ${subjects} subjects ${problem}` };
 };
 
-export const costRejection = ({ sql }: Pick<Plan, 'sql'>): Rejection | undefined => {
+export const costRejection = (plan: Plan): Rejection | undefined => {
+  const sql = sqlOf(plan);
   const problem = sql && costProblem(sql);
   return problem === undefined ? undefined : { code: 'SpecInvalid', problem };
 };
 
 export const withPriceFactor = (plan: Plan): Plan => {
-  const priceFactor = plan.sql ? priceFactorOf(plan.sql) : 1;
+  const sql = sqlOf(plan);
+  const priceFactor = sql ? priceFactorOf(sql) : 1;
   return priceFactor > 1 ? { ...plan, priceFactor } : plan;
 };
 
@@ -98,8 +94,8 @@ export const withPriceFactor = (plan: Plan): Plan => {
  * then be compared.
  */
 export const asCertified = (plan: Plan, certified: Plan | undefined): Plan => {
-  const isOfVersion10 = certified?.sql && isJoin(certified.sql) && !certified.sql.revised;
-  const own = isOfVersion10 && plan.sql && isJoin(plan.sql) ? { ...plan, sql: unrevised(plan.sql) } : plan;
+  const isOfVersion10 = certified?.kind === 'join' && !certified.sql.revised;
+  const own = isOfVersion10 && plan.kind === 'join' ? { ...plan, sql: unrevised(plan.sql) } : plan;
   const priced = certified?.priceFactor ? withPriceFactor(own) : own;
   const capped = certified?.recordCap ? withRecordCap(priced) : priced;
   return withSharedNoise(capped, certified?.sharedNoise);

@@ -1,6 +1,5 @@
 /**
- * Resolves a compute task (rules T1, S2, S6, B7). Its plan is a query plan with one cell, a program
- * and an output, so the later stages treat it like a query.
+ * Resolves a compute task (rules T1, S2, S6, B7). Its plan has conditions, a program and an output.
  */
 import { parseEpsilon, rhoOfEpsilon } from '../../core/amounts.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
@@ -11,14 +10,15 @@ import type { PlanFeature } from '../../plan/models/plan.ts';
 import { resolveProgram, resolveRecords, type RecordSelection } from './compute-program.ts';
 import type { Using } from './model-plan.ts';
 import type { PlanCompute, PlanOutput, PlanProgram } from '../../plan/compute-plan.ts';
-import { encodePlan, type Plan } from '../../plan/plan.ts';
+import type { ProgramPlan } from '../../plan/plan.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { MAX_AUDIENCE_SCORE, type Audience, type Compute } from '../../resources/compute.ts';
 import type { TaskTerms } from '../../resources/task.ts';
 import { invalid, type Derived, type Resolved } from './outcome.ts';
 import { MAX_INPUT } from './program-inputs.ts';
-import { ALL, resolutionOf, type Resolution, type Semantics } from './semantics.ts';
+import { resolutionOf, type Resolution, type Semantics } from './semantics.ts';
 import { resolveRows } from './sql-plan.ts';
+import { encodePlan } from '../../plan/encoding.ts';
 
 /** Returns the names and bounds of the numbers that a built-in program outputs. */
 const builtInRow = (program: PlanProgram): readonly Pick<PlanFeature, 'name' | 'most'>[] => {
@@ -70,13 +70,12 @@ export const computePlan = (
   policy: Policy,
   { semantics, domain, where, used }: RecordSelection,
   compute: Using<PlanCompute>,
-  cost: Pick<Plan, 'epsilon' | 'microRho' | 'audience'>,
-): Resolved<Resolution> => {
+  cost: Pick<ProgramPlan, 'epsilon' | 'microRho' | 'audience'>,
+): Resolved<Resolution<ProgramPlan>> => {
   const resolution = resolutionOf(terms, semantics, policy, [...used, ...compute.used], {
+    kind: 'compute',
     domain,
     where,
-    group: ALL,
-    cellsPerSubject: 1,
     compute: compute.value,
     ...cost,
   });

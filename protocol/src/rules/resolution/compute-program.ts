@@ -7,13 +7,13 @@
  */
 import { keptColumn, type PlanInput, type PlanProgram } from '../../plan/compute-plan.ts';
 import type { PlanFeature } from '../../plan/models/plan.ts';
-import type { Plan } from '../../plan/plan.ts';
 import type { Compute, Program } from '../../resources/compute.ts';
 import type { Query } from '../../resources/task.ts';
 import { resolveFeatures, resolveModel, type FeatureResolver, type Using } from './model-plan.ts';
 import { invalid, refused, resolved, type Derived, type Resolved } from './outcome.ts';
 import { inputOf, MAX_INPUT } from './program-inputs.ts';
 import { combinedRejection, cutRejection, derive, resolveWhere, type Semantics } from './semantics.ts';
+import type { PlanWhere } from '../../plan/predicate.ts';
 
 type FeatureRule = NonNullable<Compute['rule']>;
 type RuleProgram = Extract<PlanProgram, { kind: 'rule' }>;
@@ -22,7 +22,7 @@ type RuleProgram = Extract<PlanProgram, { kind: 'rule' }>;
 export interface RecordSelection {
   readonly semantics: Semantics;
   readonly domain: string;
-  readonly where: Plan['where'];
+  readonly where: PlanWhere;
   readonly used: readonly Derived[];
 }
 

@@ -5,7 +5,7 @@ import type { VaultOffer } from '../../log/commands.ts';
 import { utf8 } from '../../core/encoding/bytes.ts';
 import { noiseOutput } from '../../plan/output-noise.ts';
 import { noiseCells } from '../../testing/privacy/noise.ts';
-import { Plan } from '../../plan/plan.ts';
+import { Plan, type PlanOf } from '../../plan/plan.ts';
 import { explain } from '../../core/rejection.ts';
 import { computing, offerCompute, type Computing } from '../../testing/compute.ts';
 import { aCatalogueOfNumbers, aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
@@ -19,12 +19,13 @@ import { moduleBytes, moduleDigest } from '../admission/modules.ts';
 import { failedPrice, priceOf } from '../admission/pricing.ts';
 import { resolveTerms } from '../classes/task-classes.ts';
 import { encodeLogged, replayNext, replayStart } from '../replay.ts';
+import { ofKind } from '../../testing/plans.ts';
 
 const genesis = aGenesis({ catalogue: aCatalogueOfNumbers() });
 const aWorld = (sizeBand?: number): World => offerCompute(World.ready(genesis), sizeBand);
-const planOf = (task: TaskBuilder): Plan => {
+const planOf = (task: TaskBuilder): PlanOf<'compute'> => {
   const world = aWorld();
-  return Plan.parse(world.task(world.submit(task)).plan);
+  return ofKind('compute', Plan.parse(world.task(world.submit(task)).plan));
 };
 const refusalOf = (task: TaskBuilder | AdmitCommand, world = aWorld()): string => {
   const { rejection, charge } = world.task(world.submit(task));
@@ -92,7 +93,7 @@ describe('T1: a compute task', () => {
   test('S2: shows a module buckets, whole weeks and clipped numbers', () => {
     const inputs = ['product_group', 'purchase_day', 'spend'];
     expect(
-      planOf(computing({ ...own, where: days('2017-01-16'), program: { ...program, inputs } })).compute?.program,
+      planOf(computing({ ...own, where: days('2017-01-16'), program: { ...program, inputs } })).compute.program,
     ).toMatchObject({
       inputs: [
         { kind: 'group', groups: [[{ values: ['COFFEE'] }], [{ values: ['DRY TEA', 'TEAS'] }], [{ op: 'notIn' }]] },
@@ -109,7 +110,7 @@ describe('T1: a compute task', () => {
     expect(refusalOf(computing(own), world)).toContain('the finest allowed is 2 buckets');
   });
   test('bounds a vector of features so that nobody is clipped', () =>
-    expect(planOf(computing({ features, output: { vector: {} } })).compute?.output).toMatchObject({
+    expect(planOf(computing({ features, output: { vector: {} } })).compute.output).toMatchObject({
       names: ['visits', 'more'],
       bound: 6,
     }));

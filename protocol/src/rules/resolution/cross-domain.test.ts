@@ -7,7 +7,7 @@ import { describe, expect, test } from 'vitest';
 import { termsOf } from '../../task/authorization.ts';
 import type { Catalogue, QueryAttribute } from '../../catalogue/catalogue.ts';
 import { applyCatalogueChanges, type CatalogueChange } from '../../catalogue/catalogue-change.ts';
-import { domainsRead, Plan, planDigest } from '../../plan/plan.ts';
+import { domainsRead, Plan } from '../../plan/plan.ts';
 import { NEWEST_PROTOCOL } from '../../core/protocol-version.ts';
 import { explain } from '../../core/rejection.ts';
 import { catalogueProblem } from '../../testing/catalogue-problem.ts';
@@ -19,6 +19,7 @@ import { moveToVersion } from '../../testing/governance/version-change.ts';
 import { World } from '../../testing/world.ts';
 import { odometerOf } from '../budget/odometer.ts';
 import { resolveQuery } from '../spec-query/query-plan.ts';
+import { planDigest } from '../../plan/encoding.ts';
 
 const HOME = 'retail.purchase';
 const OTHER = 'bank.account';

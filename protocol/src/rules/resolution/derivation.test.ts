@@ -7,12 +7,12 @@ import {
   type Catalogue,
   type QueryAttribute,
 } from '../../catalogue/catalogue.ts';
-import { planDigest } from '../../plan/plan.ts';
 import type { Predicate, Query } from '../../resources/task.ts';
 import { semanticHashKey } from '../../catalogue/semantic-hash.ts';
 import { aCatalogue, aPolicy } from '../../testing/genesis.ts';
 import { aTask } from '../../testing/task.ts';
 import { resolveQuery } from '../spec-query/query-plan.ts';
+import { planDigest } from '../../plan/encoding.ts';
 
 const domain = 'retail.purchase';
 const canonical = (name: string, type: CanonicalAttribute['type'], directlyQueryable = false): CanonicalAttribute => ({

@@ -11,12 +11,13 @@ import {
   type QueryAttribute,
 } from '../../catalogue/catalogue.ts';
 import { scaledNumber } from '../../catalogue/numbers.ts';
-import { MAX_CELLS, type Plan, type PlanPredicate } from '../../plan/plan.ts';
+import { MAX_CELLS, type PlanPredicate, type QueryPlan } from '../../plan/plan.ts';
 import type { Predicate } from '../../resources/task.ts';
 import { dayNumber } from '../../core/dates.ts';
 import { refused, resolved, type Resolved } from './outcome.ts';
+import type { PlanWhere } from '../../plan/predicate.ts';
 
-type Alternatives = Plan['where'][number];
+type Alternatives = PlanWhere[number];
 type RuleOf<K extends DerivationRule['kind']> = Extract<DerivationRule, { kind: K }>;
 type ListedRule = RuleOf<'bucket' | 'boolean' | 'values' | 'listedNumbers' | 'nullableBoolean'>;
 /** Returns an attribute's hash key for the epoch in which the task was admitted. */
@@ -198,7 +199,7 @@ export const directPredicateOf = ({ name, type }: CanonicalAttribute, predicate:
 const isListed = (rule: DerivationRule): rule is ListedRule => canBeGroupable(rule) && rule.kind !== 'text';
 
 /** Returns the cells in the catalogue's order, with the `otherwise` cell last (rule S8). */
-export const groupOf = ({ name, groupable, derivation }: QueryAttribute): Resolved<Plan['group']> => {
+export const groupOf = ({ name, groupable, derivation }: QueryAttribute): Resolved<QueryPlan['group']> => {
   if (!groupable || !isListed(derivation)) return refused({ code: 'NotGroupable', attribute: name });
   const rule = asBuckets(derivation);
   if (rule.buckets.length >= MAX_CELLS) return refused({ code: 'NotGroupable', attribute: name });

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { explain } from '../../core/rejection.ts';
-import { encodePlan } from '../../plan/plan.ts';
 import { priceFactorOf, standardSeconds } from '../../sql/cost/expensive-plans.ts';
 import type { Expression } from '../../sql/plan-expressions.ts';
 import type { SqlPlan } from '../../sql/plan.ts';
@@ -12,6 +11,7 @@ import { World } from '../../testing/world.ts';
 import { vaultsPrice } from '../admission/fees.ts';
 import { resolveTerms } from '../classes/task-classes.ts';
 import { asCertified } from './compute-load.ts';
+import { encodePlan } from '../../plan/encoding.ts';
 
 const catalogue = { ...sqlCatalogue(7), domains: aCatalogue().domains };
 

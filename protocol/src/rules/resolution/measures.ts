@@ -6,7 +6,7 @@
 import { epsilonShare, measureScale } from '../../plan/output-noise.ts';
 import { digitsOf } from '../../privacy/laplace.ts';
 import { outputLength } from '../../plan/output-layout.ts';
-import type { Plan, PlanMeasure } from '../../plan/plan.ts';
+import type { PlanMeasure, QueryPlan } from '../../plan/plan.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import type { Measure } from '../../resources/task.ts';
 import { refused, resolved, type Derived, type Resolved } from './outcome.ts';
@@ -51,7 +51,7 @@ export const measureOf = ({ attribute, canonical, crosses }: Derived, asked: Mea
 const same = (a: Measure, b: Measure): boolean =>
   a.kind === b.kind && a.attribute === b.attribute && a.rank === b.rank && a.clipAt === b.clipAt;
 
-const fitsSampler = (measure: PlanMeasure, plan: Plan): boolean => {
+const fitsSampler = (measure: PlanMeasure, plan: QueryPlan): boolean => {
   if (measure.kind === 'quantile') return true;
   try {
     return digitsOf(measureScale(measure, plan)) > 0;
@@ -62,7 +62,7 @@ const fitsSampler = (measure: PlanMeasure, plan: Plan): boolean => {
 };
 
 /** Rejects measures that are valid one by one but can't be combined. */
-export const measuresRejection = (plan: Plan, asked: readonly Measure[]): Rejection | undefined => {
+export const measuresRejection = (plan: QueryPlan, asked: readonly Measure[]): Rejection | undefined => {
   const [first] = asked;
   if (!first) return undefined;
   const twice = asked.find((measure, i) => asked.findIndex((other) => same(measure, other)) !== i);

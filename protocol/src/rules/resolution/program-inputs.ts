@@ -5,10 +5,11 @@
  */
 import { groupNames, type DerivationRule, type QueryAttribute } from '../../catalogue/catalogue.ts';
 import type { PlanInput } from '../../plan/compute-plan.ts';
-import { MAX_CELLS, type Plan } from '../../plan/plan.ts';
+import { MAX_CELLS } from '../../plan/plan.ts';
 import { predicateOf, type HashKeyOf } from './derivation.ts';
 import { dayNumber } from '../../core/dates.ts';
 import { all, refused, resolved, type Derived, type Resolved } from './outcome.ts';
+import type { PlanWhere } from '../../plan/predicate.ts';
 
 export const MAX_INPUT = 2_147_483_647;
 const unfit = (attribute: string, why: string): Resolved<PlanInput> =>
@@ -22,7 +23,7 @@ const groupsInOrder = (rule: DerivationRule): readonly string[] =>
  * Steps start with the task's range of days. The range must hold whole steps, because a partial
  * step would be too fine.
  */
-const dayInput = (name: string, column: string, step: number, where: Plan['where']): Resolved<PlanInput> => {
+const dayInput = (name: string, column: string, step: number, where: PlanWhere): Resolved<PlanInput> => {
   const bounds = where
     .flat()
     .flatMap((p) => (p.op === 'days' && p.column === column ? [dayNumber(p.from)!, dayNumber(p.until)!] : []));
@@ -44,7 +45,7 @@ const numberInput = ({ name, measure }: QueryAttribute, { canonical, crosses }: 
   });
 };
 
-export const inputOf = (derived: Derived, where: Plan['where'], keyOf: HashKeyOf): Resolved<PlanInput> => {
+export const inputOf = (derived: Derived, where: PlanWhere, keyOf: HashKeyOf): Resolved<PlanInput> => {
   const { attribute, canonical } = derived;
   if (!attribute)
     return canonical.type === 'date'

@@ -2,7 +2,7 @@
  * Applies `task.resolve` (rules S6, B2, K1). It builds the plan, selects the Vaults, reserves their
  * budget and checks the upper quote, or rejects the task.
  */
-import { withRecordCap, type Plan } from '../../plan/plan.ts';
+import { measuresOf, withRecordCap, type Plan } from '../../plan/plan.ts';
 import { sharedNoiseOf, sharesNoise, withSharedNoise } from '../../plan/shared-noise.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { Rejection } from '../../core/rejection.ts';
@@ -97,9 +97,8 @@ const buildPlan = (draft: Draft, task: TaskRecord, policy: Policy): Resolved<Res
 /** Selects the Vaults, and checks that the work and its price are within the limits. */
 const selectWithinLimits = (draft: Draft, task: TaskRecord, plan: Plan, ctx: RuleContext): VaultSelectionResult => {
   const policy = policyOf(ctx, task.policyVersion);
-  const selection = plan.join
-    ? selectJoinedVaults(draft, task, { ...plan, join: plan.join }, policy)
-    : selectVaults(draft, task, plan, policy);
+  const selection =
+    plan.kind === 'join' ? selectJoinedVaults(draft, task, plan, policy) : selectVaults(draft, task, plan, policy);
   if (!selection.ok) return selection;
   const bands = selection.vaults.map(({ sizeBand }) => sizeBand);
   const rejection =
@@ -136,7 +135,7 @@ const annotatedTask = ({ task, plan, warnings, selection, roundQuotes }: Prepare
   const { leftOut, joinHosts } = selection;
   // A training keeps an empty list too, because its rounds add to it.
   const listsLeftOut = leftOut.length > 0 || roundQuotes.length > 0;
-  const hasQuantileRanges = plan.measures?.some(({ kind }) => kind === 'quantile');
+  const hasQuantileRanges = measuresOf(plan)?.some(({ kind }) => kind === 'quantile');
   return {
     ...task,
     ...(warnings.length > 0 && { warnings }),

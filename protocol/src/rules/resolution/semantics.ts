@@ -23,7 +23,7 @@ import {
   stateIn,
   type OwnAttributesOf,
 } from '../../catalogue/own-attributes.ts';
-import { domainsRead, type Plan } from '../../plan/plan.ts';
+import type { Plan, PlanTerms } from '../../plan/plan.ts';
 import { overlapOf, type Policy } from '../../governance/policy.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import type { Predicate, Query, TaskTerms } from '../../resources/task.ts';
@@ -32,6 +32,7 @@ import { semanticHashKey } from '../../catalogue/semantic-hash.ts';
 import { directPredicateOf, predicateOf, type HashKeyOf } from './derivation.ts';
 import { nearestName } from '../../core/nearest-name.ts';
 import { all, invalid, refused, resolved, type ColumnRead, type Derived, type Resolved } from './outcome.ts';
+import type { PlanWhere } from '../../plan/predicate.ts';
 
 /** The definitions against which a task is resolved (rule S6). */
 export interface Semantics {
@@ -41,8 +42,8 @@ export interface Semantics {
   readonly epoch: number;
   readonly keyOf: HashKeyOf;
 }
-export interface Resolution {
-  readonly plan: Plan;
+export interface Resolution<P = Plan> {
+  readonly plan: P;
   /** One sentence for each deprecated attribute that the task uses (rule S7). */
   readonly warnings: readonly string[];
   /** Each column that the plan reads, once. A Vault compares them with its rules (rule C5). */
@@ -208,7 +209,7 @@ const alternativesOf = (
   derived: readonly Derived[],
   condition: Condition,
   keyOf: HashKeyOf,
-): Resolved<Plan['where'][number]> => {
+): Resolved<PlanWhere[number]> => {
   const translate = (predicate: Predicate, { attribute, canonical }: Derived) =>
     attribute ? predicateOf(attribute, predicate, keyOf) : directPredicateOf(canonical, predicate);
   const translated = all(condition.map((predicate, i) => translate(predicate, derived[i]!)));
@@ -217,7 +218,7 @@ const alternativesOf = (
   const sorted = translated.value.flat().toSorted(byEncoding);
   return resolved(sorted.filter((p, i) => i === 0 || byEncoding(p, sorted[i - 1]) !== 0));
 };
-const byColumn = (a: Plan['where'][number], b: Plan['where'][number]): number => {
+const byColumn = (a: PlanWhere[number], b: PlanWhere[number]): number => {
   if (a[0]!.column === b[0]!.column) return byEncoding(a, b);
   return a[0]!.column < b[0]!.column ? -1 : 1;
 };
@@ -226,7 +227,7 @@ const byColumn = (a: Plan['where'][number], b: Plan['where'][number]): number =>
 export const resolveWhere = (
   semantics: Semantics,
   query: Pick<Query, 'domain' | 'where' | 'anyOf'>,
-): Resolved<{ where: Plan['where']; used: readonly Derived[] }> => {
+): Resolved<{ where: PlanWhere; used: readonly Derived[] }> => {
   const { catalogue } = semantics;
   const domain = domainNamed(catalogue, query.domain);
   if (!domain)
@@ -242,9 +243,6 @@ export const resolveWhere = (
   const where = all(conditions.map((condition, i) => alternativesOf(used.value[i]!, condition, semantics.keyOf)));
   return where.ok ? resolved({ where: where.value.toSorted(byColumn), used: used.value.flat() }) : where;
 };
-
-/** The grouping that puts everybody into one cell. */
-export const ALL: Plan['group'] = { cells: [{ label: 'all' }] };
 
 /** Lists the columns that the Vault must fetch from other domains' records (rule S4). */
 const crossedBy = (used: readonly Derived[]): NonNullable<Plan['crossed']> => {
@@ -294,29 +292,30 @@ export const semanticsOf = (catalogue: Catalogue, epoch: number, own: OwnAttribu
 };
 
 /** Completes a plan of any class with the fields that follow from its attributes and the policy. */
-export const resolutionOf = (
+export const resolutionOf = <Asked extends Pick<Plan, 'kind' | 'domain' | 'epsilon' | 'microRho'>>(
   terms: TaskTerms,
   { catalogue }: Semantics,
   policy: Policy,
   used: readonly Derived[],
-  asked: Omit<Plan, 'crossed' | 'vault' | 'usage' | 'count' | 'minimumResultCardinality' | 'overlapBound'>,
-): Resolved<Resolution> => {
+  asked: Asked,
+  furtherTables: readonly string[] = [],
+): Resolved<Resolution<Asked & PlanTerms>> => {
   const scope = scopeOf(used);
   if (!scope.ok) return scope;
   const crossed = crossedBy(used);
   const { privacy } = policy;
   const least = privacy.leastMicroRhoPerTask ?? 0n;
-  const plan: Plan = {
+  const domains = [asked.domain, ...furtherTables, ...crossed.map(({ domain }) => domain)];
+  const plan = {
     ...asked,
     ...(crossed.length > 0 && { crossed }),
     ...(scope.value !== undefined && { vault: scope.value }),
     usage: terms.usage,
-    count: 'subjects',
     // A task is charged at least the policy's minimum (rule B4).
     microRho: asked.microRho > least ? asked.microRho : least,
     // The larger of the task's and the policy's minimum applies (rule S5).
     minimumResultCardinality: Math.max(terms.privacy.minimumResultCardinality, privacy.minimumResultCardinality),
-    overlapBound: overlapOf(policy, largestBound(catalogue, domainsRead({ ...asked, crossed }))),
+    overlapBound: overlapOf(policy, largestBound(catalogue, domains)),
   };
   return resolved({ plan, warnings: warningsOf(used), reads: readsOf(used) });
 };

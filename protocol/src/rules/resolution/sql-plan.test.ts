@@ -3,7 +3,7 @@ import type { ResolvedSql } from '../../sql/sources.ts';
 import { OwnAttribute } from '../../catalogue/own-attribute-spec.ts';
 import { ownOfManifest } from '../../catalogue/own-attributes.ts';
 import { explain } from '../../core/rejection.ts';
-import { Plan } from '../../plan/plan.ts';
+import { Plan, sqlOf } from '../../plan/plan.ts';
 import { aCatalogue, aGenesis, aPolicy, vaultNames } from '../../testing/genesis.ts';
 import {
   call,
@@ -40,7 +40,7 @@ test('S6, K1: a report runs to its settlement, at the price and the budget of a 
     charge: query!.charge,
     plan: { microRho: 125_000n, sql: spendByAge },
   });
-  const { sources } = report!.plan!.sql as ResolvedSql;
+  const { sources } = sqlOf(report!.plan!) as ResolvedSql;
   expect(sources.map(({ name, hashKey }) => [name, hashKey !== undefined])).toEqual([
     ['age', false],
     ['spend', false],

@@ -6,7 +6,7 @@ import { parseEpsilon, rhoOfEpsilon } from '../../core/amounts.ts';
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { featuresOf, type PlanCompute } from '../../plan/compute-plan.ts';
-import type { Plan } from '../../plan/plan.ts';
+import type { ProgramPlan } from '../../plan/plan.ts';
 import type { TaskTerms } from '../../resources/task.ts';
 import { checkBudget, checkPlan, checkRowsPlan } from '../../sql/check/plan.ts';
 import { decodeReportPlan, decodeSignedPlan } from '../../sql/encoding.ts';
@@ -21,17 +21,15 @@ import { malformed, PlanError, tooLarge } from '../../sql/problem.ts';
 import { givesRows } from '../../sql/rows-plan.ts';
 import { withSources, type ResolvedSql } from '../../sql/sources.ts';
 import { columnOf, directColumnOf, tablesOf } from '../../sql/tables.ts';
-import { withJoin } from '../joins/join-plan.ts';
+import { withJoin, withoutJoin } from '../joins/join-plan.ts';
 import { all, invalid, resolved, type Derived, type Resolved } from './outcome.ts';
-import { ALL, derive, resolutionOf, resolveWhere, type Resolution, type Semantics } from './semantics.ts';
+import { derive, resolutionOf, resolveWhere, type Resolution, type Semantics } from './semantics.ts';
 
 /** A result's ConfigMap holds the task's record in hex, and a proof for each suppressed number. */
 const MAX_RESULT_BYTES = 850 * 1024;
 const BYTES_PER_NUMBER = 72;
 /** A Vault joins each linked column to all rows of the table before any slice runs. */
 const MAX_LINKED_COLUMNS = 64;
-/** Neutral values for the outer plan's conditions and grouping, since the SQL plan has its own. */
-const ONE_CELL = { where: [], group: ALL, cellsPerSubject: 1 };
 
 const checkProofSize = (terms: object, plan: object, numbers: number): void => {
   const hexBytes = 2 * encodeCanonical([terms, plan]).length;
@@ -133,16 +131,22 @@ const resolveReport = (terms: TaskTerms, text: string, semantics: Semantics, pol
   checkBudget(plan, microRho);
   checkResultSize(terms, sql);
 
-  const asked = { domain: tables[0]!.name, ...ONE_CELL, sql, epsilon, microRho };
-  const resolution = resolutionOf(terms, semantics, policy, used, asked);
-  const sides = isJoin(sql) ? { identifier: sql.identifier, tables: parts.map(tablesIn) } : undefined;
+  const asked = { domain: tables[0]!.name, epsilon, microRho };
+  if (!isJoin(sql))
+    return withoutJoin(
+      resolutionOf(terms, semantics, policy, used, { kind: 'report', ...asked, sql }, sql.tables),
+      terms,
+    );
+
+  const resolution = resolutionOf(terms, semantics, policy, used, { kind: 'join', ...asked, sql });
+  const sides = { identifier: sql.identifier, tables: parts.map(tablesIn) };
   const joined = withJoin(resolution, terms, sides, semantics.catalogue, policy);
   // Throws if the circuit is too large. It has a size only once each side has its Vaults.
-  if (joined.ok && isJoin(sql)) joinWork(sql, joined.value.plan.join!.vaults);
+  if (joined.ok) joinWork(sql, joined.value.plan.join.vaults);
   return joined;
 };
 
-const rejectingPlanErrors = (resolve: () => Resolved<Resolution>): Resolved<Resolution> => {
+const rejectingPlanErrors = <T>(resolve: () => Resolved<T>): Resolved<T> => {
   try {
     return resolve();
   } catch (error) {
@@ -168,8 +172,8 @@ export const resolveRows = (
   semantics: Semantics,
   policy: Policy,
   compute: PlanCompute,
-  cost: Pick<Plan, 'epsilon' | 'microRho' | 'audience'>,
-): Resolved<Resolution> =>
+  cost: Pick<ProgramPlan, 'epsilon' | 'microRho' | 'audience'>,
+): Resolved<Resolution<ProgramPlan>> =>
   rejectingPlanErrors(() => {
     const plan = decodeSignedPlan(terms.sqlPlan ?? '');
     if (!givesRows(plan)) throw malformed('it is a report, and this task takes a row for each person');
@@ -183,8 +187,6 @@ export const resolveRows = (
     const sql = withSources(plan, tables, semantics.keyOf);
     // The rounds of a training differ in length, and all of them must fit.
     checkProofSize(terms, { sql, compute }, compute.output.kind === 'vector' ? MAX_SQL_OUTPUT_VALUES : 1);
-    const asked = { domain: plan.domain, ...ONE_CELL, sql, compute, ...cost };
-    const resolution = resolutionOf(terms, semantics, policy, used, asked);
-    // Rows come from no join, so this only refuses a task that has `spec.join`.
-    return withJoin(resolution, terms, undefined, semantics.catalogue, policy);
+    const asked = { kind: 'rows' as const, domain: plan.domain, sql, compute, ...cost };
+    return withoutJoin(resolutionOf(terms, semantics, policy, used, asked, sql.tables), terms);
   });

@@ -6,7 +6,7 @@ import { parseEpsilon, rhoOfEpsilon } from '../../core/amounts.ts';
 import { trainingOf, type PlanCompute, type PlanVector } from '../../plan/compute-plan.ts';
 import type { PlanTraining } from '../../plan/models/plan.ts';
 import { roundOf, roundRho } from '../../plan/models/training.ts';
-import type { Plan } from '../../plan/plan.ts';
+import type { ProgramPlan } from '../../plan/plan.ts';
 import { resolveTraining } from './model-plan.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { FitSpec } from '../../plan/fits/spec.ts';
@@ -19,8 +19,9 @@ import { invalid, resolved, type Resolved } from './outcome.ts';
 import { removedTrainingProblem } from './removed-trainings.ts';
 import type { Resolution, Semantics } from './semantics.ts';
 import { resolveRows } from './sql-plan.ts';
+import type { PricedPlan } from '../admission/fees.ts';
 
-const tooManyRounds = (rounds: number): Resolved<Resolution> =>
+const tooManyRounds = (rounds: number): Resolved<Resolution<ProgramPlan>> =>
   invalid(`privacy.epsilon is too small to be shared among ${rounds} rounds`);
 
 /** Resolves `spec.train`. The plan has the first round's output, which `roundPlans` replaces. */
@@ -29,7 +30,7 @@ const resolveTrainSection = (
   asked: Train,
   semantics: Semantics,
   policy: Policy,
-): Resolved<Resolution> => {
+): Resolved<Resolution<ProgramPlan>> => {
   const records = resolveRecords(semantics, asked);
   if (!records.ok) return records;
   const model = resolveTraining(asked.model, featureResolverOf(records.value));
@@ -54,7 +55,7 @@ const resolveFitSection = (
   fit: FitSpec,
   semantics: Semantics,
   policy: Policy,
-): Resolved<Resolution> => {
+): Resolved<Resolution<ProgramPlan>> => {
   const training = fitTraining(fit);
   if (!training.ok) return training;
   const epsilon = parseEpsilon(terms.privacy.epsilon);
@@ -108,7 +109,7 @@ const roundOutputs = (training: PlanTraining, epsilon: bigint): readonly PlanVec
  * Returns the plans of a whole training's rounds, or none for any other plan. Each round keeps the
  * training's epsilon and costs at least the policy's minimum per task.
  */
-export const roundPlans = <P extends Pick<Plan, 'epsilon' | 'compute'>>(
+export const roundPlans = <P extends PricedPlan>(
   whole: P,
   { privacy }: Policy,
 ): readonly (P & { readonly microRho: bigint; readonly compute: PlanCompute })[] => {

@@ -3,19 +3,20 @@ import { describe, expect, test } from 'vitest';
 import { parseEpsilon } from '../../core/amounts.ts';
 import { termsOf } from '../../task/authorization.ts';
 import { semanticVersion, type Catalogue, type QueryAttribute } from '../../catalogue/catalogue.ts';
-import { Plan, planDigest } from '../../plan/plan.ts';
+import { Plan, type QueryPlan } from '../../plan/plan.ts';
 import type { Rejection } from '../../core/rejection.ts';
 import type { Query } from '../../resources/task.ts';
 import { aCatalogue, aCatalogueOfNumbers, aPolicy } from '../../testing/genesis.ts';
 import { aTask } from '../../testing/task.ts';
 import { nearestName } from '../../core/nearest-name.ts';
 import { resolveQuery } from './query-plan.ts';
+import { planDigest } from '../../plan/encoding.ts';
 
 const catalogue = aCatalogue();
 const policy = aPolicy();
 const resolve = (query: Partial<Query>, on: Catalogue = catalogue) =>
   resolveQuery(termsOf(aTask().asking(query).spec()), on, policy, 12);
-const planOf = (query: Partial<Query>, on?: Catalogue): Plan => {
+const planOf = (query: Partial<Query>, on?: Catalogue): QueryPlan => {
   const result = resolve(query, on);
   if (!result.ok) throw new Error(result.rejection.code);
   return result.value.plan;
@@ -49,7 +50,7 @@ test('S2, S8: buckets become values, dates stay ranges, cells come from the cata
   expect(plan).toEqual({
     domain: 'retail.purchase',
     usage: 'marketing',
-    count: 'subjects',
+    kind: 'query',
     where: [
       [{ op: 'in', column: 'purchase.commodity', values: ['COFFEE'] }],
       [{ op: 'days', column: 'purchase.day', from: '2017-10-04', until: '2018-01-02' }],

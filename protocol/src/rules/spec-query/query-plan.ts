@@ -4,13 +4,12 @@ import type { OwnAttributesOf } from '../../catalogue/own-attributes.ts';
 import { parseEpsilon } from '../../core/amounts.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { rhoOfParts } from '../../plan/output-noise.ts';
-import type { Plan, PlanMeasure } from '../../plan/plan.ts';
+import type { PlanMeasure, QueryPlan } from '../../plan/plan.ts';
 import type { Query, TaskTerms } from '../../resources/task.ts';
 import { groupOf } from '../resolution/derivation.ts';
 import { measureOf, measuresRejection } from '../resolution/measures.ts';
 import { all, refused, resolved, type Derived, type Resolved } from '../resolution/outcome.ts';
 import {
-  ALL,
   cutRejection,
   derive,
   resolutionOf,
@@ -33,14 +32,14 @@ const resolveMeasures = (
 const resolveGroup = (
   semantics: Semantics,
   query: Query,
-): Resolved<{ group: Plan['group']; used: readonly Derived[] }> => {
-  if (query.groupBy === undefined) return resolved({ group: ALL, used: [] });
+): Resolved<{ group: QueryPlan['group']; used: readonly Derived[] }> => {
+  if (query.groupBy === undefined) return resolved({ group: { cells: [{ label: 'all' }] }, used: [] });
   const derived = derive(semantics, query.domain, query.groupBy);
   if (!derived.ok) return derived;
   const { attribute } = derived.value;
   const group = attribute
     ? groupOf(attribute)
-    : refused<Plan['group']>({ code: 'NotGroupable', attribute: query.groupBy });
+    : refused<QueryPlan['group']>({ code: 'NotGroupable', attribute: query.groupBy });
   return group.ok ? resolved({ group: group.value, used: [derived.value] }) : group;
 };
 
@@ -55,7 +54,7 @@ export const resolveQuery = (
   policy: Policy,
   epoch: number,
   own: OwnAttributesOf = () => undefined,
-): Resolved<Resolution> => {
+): Resolved<Resolution<QueryPlan>> => {
   const query = terms.query!;
   const semantics = semanticsOf(catalogue, epoch, own);
   const where = resolveWhere(semantics, query);
@@ -68,6 +67,7 @@ export const resolveQuery = (
   const budget = { epsilon: parseEpsilon(terms.privacy.epsilon), ...(measures.length > 0 && { measures }) };
   const used = [...where.value.used, ...group.value.used, ...measured.value.used];
   const resolution = resolutionOf(terms, semantics, policy, used, {
+    kind: 'query',
     domain: query.domain,
     where: [...where.value.where],
     group: group.value.group,

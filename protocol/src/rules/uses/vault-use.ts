@@ -6,7 +6,7 @@
 import * as z from 'zod';
 import type { FeeShares } from '../../economy/settlement.ts';
 import type { Genesis } from '../../governance/genesis.ts';
-import { tablesUsed } from '../../plan/plan.ts';
+import { computeOf, tablesUsed } from '../../plan/plan.ts';
 import type { TaskRecord, VaultPart } from '../../task/task-record.ts';
 import { isHeld, isReleased } from '../../task/task-stages.ts';
 import { isTerminal } from '../common/lifecycle.ts';
@@ -131,7 +131,7 @@ const earningsOf = (record: TaskRecord, part: VaultPart, shares: FeeShares, gene
 };
 
 const termsOf = ({ spec: { query, compute, train }, plan }: TaskRecord): string => {
-  const program = plan?.compute?.program;
+  const program = computeOf(plan)?.program;
   const withDigest = (key: string, value: unknown) =>
     key === 'code' && program?.kind === 'module' ? program.digest : value;
   return JSON.stringify({ query, compute, train }, withDigest);

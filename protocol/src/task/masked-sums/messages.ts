@@ -28,7 +28,7 @@ export const masksOf = (payload: MaskedOutputMessage['payload']): Omit<SignedMas
 
 /** Returns the suffix of the blob names that the aggregator is waiting for, if any. */
 export const mailboxOf = (task: TaskRecord): string | undefined => {
-  if (task.plan?.join) return joinSetOf(task)?.mailbox;
+  if (task.plan?.kind === 'join') return joinSetOf(task)?.mailbox;
   const { masked, maskSet, aggregatorEnclave } = task;
   if (!masked || !aggregatorEnclave) return aggregatorEnclave?.sealKey;
   return maskSet && digest('mailbox', encodeCanonical([aggregatorEnclave.sealKey, maskSet.number, maskSet.stage]));

@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import type { Usage } from '@scs/protocol/governance';
-import type { Plan } from '@scs/protocol/plan';
+import type { PlanJoin } from '@scs/protocol/plan';
 import type { SqlCell } from '@scs/ingest/staging';
 import { dropAudience } from '../audiences.ts';
 import { dropFeatures } from '../snapshots/features.ts';
@@ -17,7 +17,7 @@ export const JoinTerms = z.object({
   partners: z.array(z.string()),
 });
 export type JoinTerms = z.infer<typeof JoinTerms>;
-export const joinTermsOf = ({ identifier, vaults }: NonNullable<Plan['join']>, own: string): JoinTerms => ({
+export const joinTermsOf = ({ identifier, vaults }: PlanJoin, own: string): JoinTerms => ({
   identifier,
   partners: vaults.map(({ vault }) => vault).filter((vault) => vault !== own),
 });

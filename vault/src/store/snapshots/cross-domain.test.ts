@@ -6,6 +6,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { quoteLiteral } from '@scs/protocol/core';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import { aQueryPlan } from '@scs/protocol/testing/plans.ts';
 import { importRecords } from '../../import/import.ts';
 import {
   aFolder,
@@ -39,7 +40,7 @@ const catalogue: Catalogue = {
     },
   ],
 };
-const READING = encodeReadSet({ domain: DOMAIN, crossed: [{ domain: OTHER, column: 'account.income' }] });
+const READING = encodeReadSet(aQueryPlan({ domain: DOMAIN, crossed: [{ domain: OTHER, column: 'account.income' }] }));
 const options = (folder: string) => ({ catalogue, domains: [DOMAIN, OTHER], ...copiedIn(folder) });
 
 let store: VaultStore;
@@ -88,7 +89,7 @@ test('a reading is one text, and back', () => {
   expect(READING).toBe('retail.purchase+bank.account:account.income');
   expect(decodeReadSet(READING)).toEqual({ tables: [DOMAIN], crossed: [{ domain: OTHER, column: 'account.income' }] });
   expect(domainsOfReadSet(READING)).toEqual([DOMAIN, OTHER]);
-  expect([encodeReadSet({ domain: DOMAIN }), domainsOfReadSet(DOMAIN)]).toEqual([DOMAIN, [DOMAIN]]);
+  expect([encodeReadSet(aQueryPlan({ domain: DOMAIN })), domainsOfReadSet(DOMAIN)]).toEqual([DOMAIN, [DOMAIN]]);
 });
 
 test('S4, A2: what all of a subject’s records say, else nothing; subjects of the home alone; other tasks see none of it', async () => {

@@ -3,7 +3,7 @@
  * tasks with the same submitter, domain and usage. Like records, they are stored in the database
  * and its backups but not in the journal, from which nothing can be erased.
  */
-import type { Plan } from '@scs/protocol/plan';
+import { runsProgram, type Plan } from '@scs/protocol/plan';
 import { isBitmapOfSize, isSelected } from '../audiences.ts';
 import type { Sql } from '../database/database.ts';
 import { KEPT_SEPARATOR, type KeptColumn } from './read-set.ts';
@@ -77,12 +77,10 @@ const RELEASED = `(SELECT *, row_number() OVER (PARTITION BY submitter, usage, h
  * Locates the features that a plan reads, or returns a sentence that explains why it cannot. The
  * sentence reveals nothing about any subject (B4).
  */
-export const keptColumns = async (
-  sql: Sql,
-  { domain, usage, compute }: Plan,
-  now: number,
-): Promise<readonly KeptColumn[] | string> => {
-  if (!compute?.kept) return [];
+export const keptColumns = async (sql: Sql, plan: Plan, now: number): Promise<readonly KeptColumn[] | string> => {
+  if (!runsProgram(plan)) return [];
+  const { domain, usage, compute } = plan;
+  if (!compute.kept) return [];
   const { submitter, name, names } = compute.kept;
   const [set] = await sql.rows(
     `SELECT task, names FROM ${RELEASED} WHERE submitter = $submitter AND usage = $usage AND home = $domain AND name = $name

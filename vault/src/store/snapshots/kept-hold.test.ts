@@ -1,4 +1,5 @@
 /** B4: a submitter's kept features don't steer the time in which a snapshot is cut. */
+import { aQueryPlan } from '@scs/protocol/testing/plans.ts';
 import { expect, test } from 'vitest';
 import { importRecords } from '../../import/import.ts';
 import { DOMAIN, parquetOf, PRODUCER } from '../../testing/a-store.ts';
@@ -47,7 +48,11 @@ test('B4: all programs give one time, on a clock that counts the bytes written',
       const beforeSealing = () => Promise.resolve();
       const context = { folders, limits: RANGE_LIMITS, kept, time: 0, clock, beforeSealing, onStep: undefined };
       const basis = { columns: ['purchase.day'], versions: [], sequence: 0n };
-      return cutReadSet({ ...context, sql: { ...real, rows } }, encodeReadSet({ domain: DOMAIN }, kept), basis);
+      return cutReadSet(
+        { ...context, sql: { ...real, rows } },
+        encodeReadSet(aQueryPlan({ domain: DOMAIN }), kept),
+        basis,
+      );
     });
     times.add(clock.now());
   }

@@ -3,6 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { quoteLiteral } from '@scs/protocol/core';
+import { aQueryPlan } from '@scs/protocol/testing/plans.ts';
 import { importConsents, importRecords } from '../../import/import.ts';
 import { DOMAIN, parquetOf, PRODUCER } from '../../testing/a-store.ts';
 import { plainSegment } from '../../testing/store-contents.ts';
@@ -41,7 +42,7 @@ test.each([
       sql.run(`INSERT INTO feature_values SELECT '${keeper}', id, ${tookPart}, ${numbers} FROM subjects`),
     );
     const domain = encodeReadSet(
-      { domain: DOMAIN },
+      aQueryPlan({ domain: DOMAIN }),
       NAMES.map((name, place) => ({ task: keeper, place, name })),
     );
     await store.reserve({ task, submitter: '0x01', nonce: task, domain, usage: 'marketing', ask: 1n, limit: 100n });

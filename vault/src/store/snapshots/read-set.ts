@@ -75,7 +75,7 @@ export const numberedPaths = (readSet: string): readonly LinkPath[] =>
   STEPS.test(readSet) ? pathsOfReadSet(readSet) : [];
 
 export const encodeReadSet = (
-  plan: Pick<Plan, 'domain' | 'crossed' | 'sql'>,
+  plan: Plan,
   kept: readonly KeptColumn[] = [],
   steps: readonly LinkStep[] = [],
 ): string => {

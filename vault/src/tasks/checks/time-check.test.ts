@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { demandsOf } from '@scs/executor/demands';
 import { aCatalogueOfNumbers } from '@scs/protocol/testing/genesis.ts';
+import { ofKind } from '@scs/protocol/testing/plans.ts';
 import { planOf, scan } from '@scs/protocol/testing/sql/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
@@ -68,6 +69,7 @@ test("B4: a report, and no other task, needs a window of more than twice the exe
   expect(problemIn(2 * ms)).toMatch(/outlast/);
   expect(problemIn(2 * ms + 1)).toBeUndefined();
   expect(problemIn(ms, world.task(world.submit(aTask().asking())))).toBeUndefined();
-  const broken = { ...report.plan!, sql: { ...report.plan!.sql!, relations: [] } };
+  const plan = ofKind('report', report.plan);
+  const broken = { ...plan, sql: { ...plan.sql, relations: [] } };
   expect(problemIn(Infinity, { ...report, plan: broken })).toMatch(/can't be compiled/);
 });

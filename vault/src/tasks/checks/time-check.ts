@@ -3,6 +3,7 @@
  * docs/design/side-channels.md, "Timing padding"). The Vault checks this before it reserves, because a slice finds out
  * only when the budget is spent.
  */
+import { sqlOf } from '@scs/protocol/plan';
 import { estimateSlice, type SliceEstimate, type SliceFacts } from '../slice-estimate.ts';
 
 /** The chart allows no higher `slices.mostPods`. */
@@ -42,7 +43,7 @@ export const timeProblem = (facts: SliceFacts): string | undefined => {
   if (rangeMs === Infinity)
     return "one person's rows might not fit into a slice's memory: split the report, or sort or join fewer columns";
   // The masters have checked the time of one range for the other plans.
-  if (plan.sql && rangeMs >= facts.policy.windows.executionMs)
+  if (sqlOf(plan) && rangeMs >= facts.policy.windows.executionMs)
     return `the report could outlast the policy's window: split it, or compute less for each record; ${SMALLER_RANGES}`;
   if (!isTooLong) return undefined;
   const need = `up to ${seconds(mostMs / pods)} s on ${pods === 1 ? 'one pod' : `${pods} pods`}`;

@@ -7,7 +7,7 @@ import type { SignRowUrlsRequest } from '@scs/proto';
 import type { Policy } from '@scs/protocol/governance';
 import { planOfVault } from '@scs/protocol/plan';
 import { bandSubjects } from '@scs/protocol/rules';
-import { isJoin, rowLayout } from '@scs/protocol/sql';
+import { rowLayout } from '@scs/protocol/sql';
 import {
   joinSetOf,
   joinSideBytes,
@@ -45,7 +45,7 @@ export const rowsRefusal = (
   hasBucket: boolean,
 ): Refusal | undefined => {
   const { plan, parts } = record;
-  if (!plan?.sql || !isJoin(plan.sql)) return undefined;
+  if (plan?.kind !== 'join') return undefined;
   const side = plan.sql.sides.findIndex(({ domain }) => domain === planOfVault(plan, vault).domain);
   // All Vaults split their rows into the same ranges of pseudonyms, set by the largest size band.
   const ranges = pseudonymRanges(Math.max(...parts.map(({ sizeBand }) => bandSubjects(policy, sizeBand))));

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { joinMessages, msg, noteOf, once, parseEpsilon, RecentCache, wordingOf } from '@scs/protocol/core';
 import type { Genesis, Policy } from '@scs/protocol/governance';
-import { reportOf } from '@scs/protocol/plan';
+import { joinOf, reportOf } from '@scs/protocol/plan';
 import { API_VERSION, vaultChoiceText, type Task } from '@scs/protocol/resources';
 import {
   decodeReportPlan,
@@ -93,7 +93,7 @@ export const releaseOf = (task: Task, { record, result, histograms, faultNotes }
   return {
     ...taskFactsOf(task, record, result),
     plan: decodeReportPlan(spec.sqlPlan),
-    joined: plan.join?.vaults.map(({ vault }) => vault),
+    joined: joinOf(plan)?.vaults.map(({ vault }) => vault),
     noiseShares: result.noiseShares,
     numbers: result.numbers,
     recordCap: plan.recordCap,
