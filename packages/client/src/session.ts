@@ -31,6 +31,7 @@ import { askLookalike, quoteLookalike } from './fit/joined/ask.ts';
 import { planLookalike } from './fit/joined/plan.ts';
 import { withCatalogueHint } from './governance/in-force.ts';
 import type { FitQuote, TrainingQuote } from './fit/quote.ts';
+import { withPresentImports } from './result/later-imports.ts';
 import { fitOfProof } from './fit/task-fit.ts';
 import { connect, taskName, type KubeAccess } from './kube/client.ts';
 import { pinned } from './kube/pinned.ts';
@@ -362,7 +363,8 @@ export class Session {
   async openFit(task: TaskReference, scope: Scope = {}): Promise<FitAnswer> {
     const settings = this.#settingsIn(scope);
     const proof = await this.#readProof(task, settings);
-    return fitOfProof(proof, await openStored(proof, settings));
+    const answer = fitOfProof(proof, await openStored(proof, settings));
+    return typeof task === 'string' ? withPresentImports(answer, settings) : answer;
   }
 
   async #readProof(task: TaskReference, settings: Settings): Promise<TaskProof> {
@@ -373,6 +375,11 @@ export class Session {
 
   /** Waits for a Task whose result is a table, and opens that. */
   async open(task: TaskReference, scope: Scope = {}): Promise<PrintableAnswer> {
+    const answer = await this.#openTable(task, scope);
+    return typeof task === 'string' ? withPresentImports(answer, this.#settingsIn(scope)) : answer;
+  }
+
+  async #openTable(task: TaskReference, scope: Scope): Promise<PrintableAnswer> {
     const settings = this.#settingsIn(scope);
     const keys = keysOf(settings);
     const kube = connect(settings);

@@ -195,12 +195,12 @@ export class Answerer {
 
   /**
    * Repeats the notices on the server's terminal, because pandas and dashboards don't show them.
-   * The notices of a stored answer are logged the first time only. They can't be skipped, because a
+   * The notices of a stored answer are logged again only if its warnings change. They can't be skipped, because a
    * client that timed out while paying gets its answer as a stored one.
    */
   #logNotices(question: ServedReport, answer: ReportAnswer, notices: readonly Notice[], isPaid: boolean): void {
     const tasks = answer.statements[0]!.answers.map(({ release }) => release.task);
-    const key = JSON.stringify([question.report.source.text, question.notices, tasks]);
+    const key = JSON.stringify([question.report.source.text, question.notices, tasks, textsOf(answer.warnings)]);
     const isNew = !this.#logged.get(key);
     this.#logged.set(key, true);
     if (!isPaid && !isNew) return;

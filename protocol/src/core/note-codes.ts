@@ -117,6 +117,7 @@ const OF_ANSWERS = {
   'incomplete-result': 'warning',
   'tables-omitted': 'warning',
   'interval-meaning': 'info',
+  'imports-unknown': 'info',
   'intervals-recomputed': 'info',
   'join-clipped': 'critical',
   'keys-searched': 'warning',

@@ -34,7 +34,7 @@ import type { PrintableAnswer, PrintableTask, PrintableTrial } from './printable
 import { faintNotes, rankingNotes } from './ranking-notes.ts';
 import { samplingNotes, unsampledNote } from './sampling.ts';
 import { estimateNotes, biasNotes, peopleText, unevenNotes, unmeasuredNotes } from './clipping-notes.ts';
-import { incompleteNotes, OF_PILOT, PROVISIONAL, unconfirmedNotes } from '../../result/notes.ts';
+import { IMPORTS_UNKNOWN, incompleteNotes, OF_PILOT, PROVISIONAL, unconfirmedNotes } from '../../result/notes.ts';
 import { messageIn, type Tool } from './tools.ts';
 import { binsNotes } from './bins-note.ts';
 
@@ -355,5 +355,6 @@ export const taskNotes = (answer: PrintableAnswer, now: Date, tool = answer.tool
   ...unsampledNote(answer),
   ...(answer.trial ? [trialNote(answer.trial)] : answer.tasks.map((task) => taskNote(task, now, tool))),
   ...(answer.tasks.some(({ purpose, provisional }) => purpose === 'answer' && provisional) ? [PROVISIONAL] : []),
+  ...(answer.tasks.some(({ mayBeOutdated }) => mayBeOutdated) ? [IMPORTS_UNKNOWN] : []),
   ...(answer.tasks.some(isPilot) ? [OF_PILOT] : []),
 ];
