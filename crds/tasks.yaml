@@ -1306,8 +1306,7 @@ spec:
                   type: object
                   properties:
                     quorum:
-                      description: 'Fewest Vaults that must deliver: a number, or "all" for all that can. The default is all. It is 2 if the
-                        spec states each of class, usage, maxFee, epsilon and minimumResultCardinality.'
+                      description: 'Fewest Vaults that must deliver: a number, or "all" for all that can. The default is all.'
                       x-kubernetes-int-or-string: true
                       minimum: 1
                       maximum: 1000

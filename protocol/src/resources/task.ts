@@ -86,6 +86,7 @@ export const Query = z.object({
     ),
   groupBy: attribute.optional().describe('A groupable query attribute; one cell a bucket.'),
 });
+/** Stored signed Tasks and logs may rely on it. A manifest's default is `all`, which signing turns into a number. */
 export const DEFAULT_QUORUM = 2;
 /** The fields that the actor signs, with defaults filled in. */
 export const TaskTerms = z.object({

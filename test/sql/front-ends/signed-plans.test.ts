@@ -71,7 +71,6 @@ const anAudience = (sql: string, more: object = {}) => ({
 
 test.each<[string, object, Published?]>([
   ['a count', { sql: COUNT }],
-  ['the default quorum', { sql: COUNT, coordination: undefined }],
   ['chosen Vaults', { sql: COUNT, coordination: { quorum: 'all', vaults: vaultNames.slice(1).join() } }],
   ['a sum', { sql: SUM }],
   ['a sum under approval', { sql: SUM }, UNDER_APPROVAL],
@@ -90,6 +89,13 @@ test.each<[string, object, Published?]>([
   group.reset(published);
   const { err } = await group.run(['submit', '-f', '-'], { input: JSON.stringify(aManifest(spec)) });
   expect(group.created.map(summaryOf), err).toEqual(signed);
+});
+
+test("release 8's default quorum is signed as then, once it is written", async () => {
+  group.reset();
+  const steps = await signerSteps(group, { sql: COUNT, coordination: { quorum: 2 } });
+  const signed = steps.map(({ unsent }) => summaryOf(JSON.parse(unsent!) as Task));
+  expect(PINNED['the default quorum']).toEqual({ task: expect.any(String), signed });
 });
 
 test.each([
