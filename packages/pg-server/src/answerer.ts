@@ -153,8 +153,7 @@ export class Answerer {
   }
 
   async ask(asking: Asking): Promise<Row[]> {
-    const { question, settings, signal, notify } = asking;
-    const display = { ends: question.ends, hidesNoise: settings['scs.hide_noise'] === 'on' };
+    const { question, signal, notify } = asking;
     let isPaid = false;
     let quoteWarnings: Notice[] = [];
     const answer = await this.#withSession(asking, (options) =>
@@ -175,11 +174,11 @@ export class Answerer {
     );
     const said = [...question.notices, ...quoteWarnings];
     const isNew = ({ message }: Notice): boolean => said.every((one) => one.message !== message);
-    const notices = this.#noticesOf(answerIn('serve', answer), display).filter(isNew);
+    const notices = this.#noticesOf(answerIn('serve', answer), question).filter(isNew);
     for (const one of notices) notify(one);
     this.#logNotices(question, answer, [...said, ...notices], isPaid);
     if (isPaid) this.#logSpending();
-    return rowsOf(answer.statements[0]!.result, display);
+    return rowsOf(answer.statements[0]!.result, question);
   }
 
   #noticesOf(answer: PrintableAnswer, display: Display): Notice[] {

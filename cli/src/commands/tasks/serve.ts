@@ -20,7 +20,6 @@ const OPTIONS = {
     value: 'PERCENT',
     help: `the most of your budget to spend, likewise (default ${DEFAULT_CAP_PERCENT}%)`,
   },
-  'hide-noise': { help: 'give NULL for a number that is mostly noise; pandas and dashboards show no warnings' },
   port: { value: 'PORT', help: 'port on 127.0.0.1 (default: any free one)' },
   'password-file': {
     value: 'FILE',
@@ -63,14 +62,13 @@ const run = async (invocation: ServeInvocation): Promise<void> => {
     port,
     caps,
     passwordFile: invocation.text('password-file'),
-    hidesNoise: invocation.flag('hide-noise'),
     defaultOf: lacking(invocation, 'bound').text,
     onListening: invocation.out,
   });
 };
 
 export const serve = defineCommand({
-  usage: 'kubectl symphony serve --keys FOLDER [--cap SYM] [--hide-noise] [--port PORT] [--password-file FILE]',
+  usage: 'kubectl symphony serve --keys FOLDER [--cap SYM] [--port PORT] [--password-file FILE]',
   about: `Listens on 127.0.0.1 and prints a connection string. Your keys stay in this process. Looking at tables, EXPLAIN and
 questions that were answered before are free. No statement can raise the caps, which count from the start.`,
   options: OPTIONS,
