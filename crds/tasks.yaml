@@ -1601,6 +1601,13 @@ spec:
                       type: string
                       maxLength: 40
                       format: date-time
+                    laterImports:
+                      description: Whether the Vaults have imported records since that answer, as of the last check.
+                      type: string
+                      enum:
+                        - None
+                        - Some
+                        - Unknown
                     nextRunAt:
                       description: When the schedule asks next, or a failed step is tried again. A past time is that of a due run that waits.
                       type: string

@@ -213,6 +213,10 @@ export const TaskStatus = z.object({
       secret: z.string().max(253).optional().describe('Secret beside this Task that holds the answer.'),
       question: z.string().max(63).optional().describe('Digest of the present spec. Its runs have it as a label.'),
       askedAt: Timestamp.optional().describe('When the answer in the Secret was asked for.'),
+      laterImports: z
+        .enum(['None', 'Some', 'Unknown'])
+        .optional()
+        .describe('Whether the Vaults have imported records since that answer, as of the last check.'),
       nextRunAt: Timestamp.optional().describe(
         'When the schedule asks next, or a failed step is tried again. A past time is that of a due run that waits.',
       ),
