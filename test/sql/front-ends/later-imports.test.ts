@@ -76,3 +76,10 @@ test('a stored fit of an earlier release is not passed as current', async () => 
   expect(await printed(...fit)).not.toMatch(UNKNOWN);
   expect(await printed(...fit)).toMatch(UNKNOWN);
 });
+
+test('a Task that is opened by its name gets no advice that only asking again takes', async () => {
+  group.reset({ imports: 3 });
+  await printed(...ASK, '--name', 'first');
+  group.published = { imports: 4 };
+  expect(await printed('result', 'task/first')).toContain('Its answer may be outdated.');
+});

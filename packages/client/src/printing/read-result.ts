@@ -7,7 +7,7 @@ import { ScsError } from '../errors.ts';
 import type { FitAnswer } from '../fit/answer.ts';
 import { lookalikeOf } from '../fit/joined/answer.ts';
 import { fitOfProof } from '../fit/task-fit.ts';
-import { withPresentImports } from '../result/later-imports.ts';
+import { modelImportNotes, withPresentImports } from '../result/later-imports.ts';
 import type { TaskProof } from '../result/proof.ts';
 import type { Settings } from '../settings.ts';
 import { queryAnswer } from '../spec-query/answer.ts';
@@ -43,7 +43,12 @@ export interface Findings {
 export type TaskAnswer =
   | { readonly kind: 'table'; readonly proof: TaskProof; readonly answer: PrintableAnswer }
   | { readonly kind: 'fit'; readonly fit: FitAnswer }
-  | { readonly kind: 'training'; readonly proof: TaskProof; readonly result: TaskResult }
+  | {
+      readonly kind: 'training';
+      readonly proof: TaskProof;
+      readonly result: TaskResult;
+      readonly notes?: readonly Note[];
+    }
   | Findings;
 
 /** A result carries its catalogue, unless it is the one in the genesis. */
@@ -99,5 +104,6 @@ export const readResult = async (proof: TaskProof, options: ReadingOptions): Pro
   const read = await openResult(proof, options);
   if (cluster && read.kind === 'table') return { ...read, answer: await withPresentImports(read.answer, cluster) };
   if (cluster && read.kind === 'fit') return { ...read, fit: await withPresentImports(read.fit, cluster) };
+  if (cluster && read.kind === 'training') return { ...read, notes: await modelImportNotes(proof, cluster) };
   return read;
 };

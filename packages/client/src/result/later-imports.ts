@@ -1,19 +1,25 @@
 /** Tells the reader of a stored answer whether its Vaults have imported records since. */
-import { distinctNotes, noteOf } from '@scs/protocol/core';
+import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
 import { tryCluster } from '../genesis/optional-cluster.ts';
 import type { KubeAccess } from '../kube/client.ts';
 import type { Settings } from '../settings.ts';
 import { importedWarning, laterImports } from '../sql/asking/stored/validity.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
-import type { ImportCount } from './facts.ts';
+import { importCountsOf, type ImportCount } from './facts.ts';
+import { IMPORTS_UNKNOWN } from './notes.ts';
+import type { TaskProof } from './proof.ts';
+import { recordsOfRounds } from './rounds.ts';
 
 type Answer = Pick<PrintableAnswer, 'warnings' | 'tasks'>;
+
+const outdatedNote = (task: string, imported: readonly string[], isReused = false): Note =>
+  noteOf('outdated-result', importedWarning(task, imported, isReused), { sites: imported });
 
 export const withLaterImports = <A extends Answer>(answer: A, later: readonly ImportCount[]): A => {
   const judged = answer.tasks.map((task) => ({ task, ...laterImports(task, later) }));
   const outdated = judged
     .filter(({ imported }) => imported.length > 0)
-    .map(({ task, imported }) => noteOf('outdated-result', importedWarning(task.task, imported), { sites: imported }));
+    .map(({ task, imported }) => outdatedNote(task.task, imported, task.stored));
   const tasks = judged.map(({ task, imported, unknown }) =>
     imported.length === 0 && unknown.length > 0 ? { ...task, mayBeOutdated: true } : task,
   );
@@ -30,7 +36,20 @@ export const readImportCounts = async (
 };
 
 /** An answer is shown even if the Domains can't be read. It then says that later imports are unknown. */
+const presentCounts = async (settings: Settings, domains: readonly string[]): Promise<ImportCount[]> =>
+  (await tryCluster(settings, (kube) => readImportCounts(kube, domains))) ?? [];
+
 export const withPresentImports = async <A extends Answer>(answer: A, settings: Settings): Promise<A> => {
   const domains = answer.tasks.flatMap((task) => task.domains);
-  return withLaterImports(answer, (await tryCluster(settings, (kube) => readImportCounts(kube, domains))) ?? []);
+  return withLaterImports(answer, await presentCounts(settings, domains));
+};
+
+/** The note for a model of `spec.train`, which has a card in place of an answer. */
+export const modelImportNotes = async (proof: TaskProof, settings: Settings): Promise<Note[]> => {
+  const [first] = recordsOfRounds(proof);
+  if (!first?.plan) return [IMPORTS_UNKNOWN];
+  const counts = await presentCounts(settings, [first.plan.domain]);
+  const { imported, unknown } = laterImports({ importCounts: importCountsOf(first) }, counts);
+  if (imported.length > 0) return [outdatedNote((proof.training?.parent ?? proof.task).metadata.name, imported)];
+  return unknown.length > 0 ? [IMPORTS_UNKNOWN] : [];
 };

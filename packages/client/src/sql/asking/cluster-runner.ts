@@ -157,7 +157,7 @@ const withOutdatedNote = (release: ReleasedTask, task: Task, { vaults }: QuoteCo
   const uncounted = vaults.filter(({ vault }) => unknown.includes(vault));
   const laterPeriod = laterPeriodWarning(task, release.createdAt, uncounted);
   const sentences = storedWithGaps(release.task, release.coverage).map(wordingOf);
-  if (imported.length > 0) sentences.push(importedWarning(release.task, imported));
+  if (imported.length > 0) sentences.push(importedWarning(release.task, imported, true));
   if (laterPeriod !== undefined) sentences.push(laterPeriod);
   const judged = imported.length === 0 && unknown.length > 0 ? { ...release, mayBeOutdated: true } : release;
   if (sentences.length === 0) return judged;

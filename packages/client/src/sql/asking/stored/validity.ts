@@ -58,8 +58,11 @@ export const isDataUnchanged = (result: Pick<TaskFacts, 'importCounts'>, later: 
   return Boolean(result.importCounts?.length) && imported.length === 0 && unknown.length === 0;
 };
 
-export const importedWarning = (task: string, imported: readonly string[]): Message =>
-  msg`Vaults have imported records since task/${task} was answered: ${someOf(imported, MAX_NAMED_VAULTS)}. Its answer may be outdated${ifSettable(msg`, and ${mention('fresh')} asks again`)}.`;
+/** Only a command that has reused the answer has a setting to ask again. One that opens a Task by its name has none. */
+export const importedWarning = (task: string, imported: readonly string[], isReused: boolean): Message => {
+  const advice = isReused ? ifSettable(msg`, and ${mention('fresh')} asks again`) : '';
+  return msg`Vaults have imported records since task/${task} was answered: ${someOf(imported, MAX_NAMED_VAULTS)}. Its answer may be outdated${advice}.`;
+};
 
 /** A Task notes the last day that each Vault said it covered, as in `alder/main=2017-06-30,...`. */
 const LAST_DAYS = `${GROUP}/last-days`;
