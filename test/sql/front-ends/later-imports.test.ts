@@ -83,3 +83,13 @@ test('a Task that is opened by its name gets no advice that only asking again ta
   group.published = { imports: 4 };
   expect(await printed('result', 'task/first')).toContain('Its answer may be outdated.');
 });
+
+test('a new answer warns if it takes its subquery from an outdated one', async () => {
+  const above = (condition: string) => ['sql', `${sql} WHERE ${condition} AND age > (SELECT avg(age) FROM person)`];
+  group.reset({ imports: 3 });
+  await printed(...above('left_us'));
+  group.published = { imports: 4 };
+  const said = await printed(...above('NOT left_us'));
+  expect(said).toMatch(/imported records since task\/\S+-first was answered/);
+  expect(said).toContain('was answered by 3 of 3 Vaults');
+});

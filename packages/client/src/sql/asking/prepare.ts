@@ -43,6 +43,13 @@ const readFinding = async (question: PreparedQuestion, { preparation, parts }: P
   return findingOf(question, await postProcess({ ...statement, showsFaintCells: false }, answers));
 };
 
+/** A finding is only text in the report, so a new answer would hide that its subquery is outdated. */
+const withOutdated = (setting: Setting, { preparation, parts }: PreliminaryAnswer): Setting => {
+  const { answers } = collectAnswers(preparation.report, parts)[0]!;
+  const notes = answers.flatMap(({ release }) => release.outdated ?? []);
+  return notes.length > 0 ? { ...setting, outdated: [...(setting.outdated ?? []), ...notes] } : setting;
+};
+
 /** Writes a preliminary question's answer into the report, and prepares that with the budget left. Throws ScsError. */
 export const prepareAfterPreliminary = async (
   report: Report,
@@ -51,7 +58,8 @@ export const prepareAfterPreliminary = async (
   runner: Pick<TaskRunner, 'stored'>,
 ): Promise<Preparation> => {
   const { id, preparation, left } = question;
-  return prepare(await withFinding(report, id, await readFinding(question, answer)), left, preparation.setting, runner);
+  const setting = question.purpose === 'subquery' ? withOutdated(preparation.setting, answer) : preparation.setting;
+  return prepare(await withFinding(report, id, await readFinding(question, answer)), left, setting, runner);
 };
 
 /**

@@ -5,6 +5,7 @@
  * Values with a declared range may be centred: ages of 0 to 100 are added up as -50 to 50. Their
  * bound is then the range's `reach`, which is half its width.
  */
+import type { Note } from '@scs/protocol/core';
 import { boundOnGrid } from '@scs/protocol/rules';
 import { type JoinMember, binCount, cellCount, type Contribution } from '@scs/protocol/sql';
 import {
@@ -65,6 +66,8 @@ export interface KnownBounds {
 }
 
 export interface Setting {
+  /** The warnings of the stored answers that its subqueries took. */
+  readonly outdated?: readonly Note[];
   /** Set for a report with GROUP BY vault. */
   readonly sites?: Sites | undefined;
   /** The Vaults of a join, once they are chosen. */
