@@ -22,6 +22,14 @@ export const BENCHMARKS: readonly Benchmark[] = [
     run: async ({ runs, tasks }, attach) => (await import('./latency.ts')).latency(runs, tasks, attach),
   }),
   benchmark({
+    name: 'applied',
+    summary: 'unsigned Tasks of SQL, from apply to their Secrets, alone and many at once',
+    needs: 'cluster',
+    full: { tasks: [1, 60] },
+    quick: { tasks: [2] },
+    run: async ({ tasks }, attach) => (await import('./applied.ts')).applied(tasks, attach),
+  }),
+  benchmark({
     name: 'burst',
     summary: "the cluster's CPU time for each of 15 Tasks at once; takes OTHER_TASK_MS=N, another release's figure",
     needs: 'cluster',

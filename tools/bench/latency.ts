@@ -44,12 +44,12 @@ interface Stage {
   readonly stop: () => void;
 }
 /** Uses the running demo with `attach`, and otherwise sets up a new one. */
-export const stageOf = async (attach: boolean): Promise<Stage> => {
+export const stageOf = async (attach: boolean, { withSigner = false } = {}): Promise<Stage> => {
   if ((attach ? runtimeOf(defaultName) : podRuntime()) !== 'containers')
     throw new Error('This benchmark measures pods in containers. Run it as root, and without SCS_PODS=processes.');
   if (!attach) {
     await assertNoDemo();
-    const scenario = await setUp('bench', undefined, demoScript);
+    const scenario = await setUp('bench', undefined, { ...demoScript, withSigner });
     return {
       kubeconfig: scenario.kubeconfig,
       submitter: scenario.as.roastery,
@@ -111,7 +111,7 @@ const ask = async (tasks: Tasks, { group, submitter }: Stage, signed: TaskObject
  * Adds to the escrow. Each running task locks its `maxFee`, so the demo's escrow is too small for
  * many.
  */
-const fund = async ({ kubeconfig, group }: Stage, tasks: number): Promise<void> => {
+export const fund = async ({ kubeconfig, group }: Stage, tasks: number): Promise<void> => {
   const { chainUrl, stop } = await openSystem(kubeconfig, group);
   const where = ['--keys', group.keys('submitter-roastery'), '--chain-url', `${chainUrl}/v1`];
   await group.symphony('account', 'deposit', String(SYM_PER_TASK * tasks), ...where).finally(stop);

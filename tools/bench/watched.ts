@@ -23,6 +23,7 @@ export const watched = async <T extends KubeObject>(
   kubeconfig: string,
   kind: ResourceKind,
   namespace: string,
+  onChange?: (object: T) => void,
 ): Promise<Watched<T>> => {
   const cluster = clusterOf(kubeconfig, 'scs-bench');
   const changes = new EventEmitter().setMaxListeners(0);
@@ -31,7 +32,10 @@ export const watched = async <T extends KubeObject>(
     cluster,
     kind,
     namespace,
-    onChange: ({ object }) => void changes.emit(object.metadata.name),
+    onChange: ({ object }) => {
+      onChange?.(object);
+      changes.emit(object.metadata.name);
+    },
   });
   await informer.hasSynced();
   return {
