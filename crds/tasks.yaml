@@ -1293,7 +1293,8 @@ spec:
                       allOf:
                         - pattern: "[1-9]"
                     minimumResultCardinality:
-                      description: Cells whose noisy count is below are suppressed. With spec.sql, the default is the policy's minimum.
+                      description: Cells whose noisy count is below are suppressed, unless a noisy sum shows that many people. With spec.sql,
+                        the default is the policy's minimum.
                       type: integer
                       minimum: 1
                       maximum: 1000000
@@ -1806,7 +1807,7 @@ spec:
                     - total
                     - missing
                 suppression:
-                  description: Cells whose noisy count is below the product of both are suppressed (S5, B1).
+                  description: Cells whose noisy count is below the product of both are suppressed, unless a sum is clear (S5, B1).
                   type: object
                   properties:
                     minimumResultCardinality:

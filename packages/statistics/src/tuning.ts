@@ -353,6 +353,27 @@ export const CELL_WEIGHTS = {
   drownedShare: 0.25,
 };
 
+/**
+ * Shrinking series and two-way tables. The candidates were chosen on the tables of `sql-year`'s shop.
+ * `test/sql/shrinking.test.ts` checks them on purchases that tuned nothing.
+ */
+export const SHRINKAGE = {
+  /** Candidates for the cells' true spread around their pattern, as shares of a mean cell: 1 % to 100 %. */
+  spreads: Array.from({ length: 9 }, (_, i) => 10 ** (i / 4 - 2)),
+  /** Candidates for the part of a series' variance that neighbouring periods share. */
+  driftShares: [0, 0.5, 0.9],
+  /** The correlation of that part from one period to the next. */
+  correlation: 0.9,
+  /** In a two-way table, a cell's spread grows with this power of its size. */
+  spreadPower: 0.75,
+  /** Passes of the fit by rows and columns. */
+  passes: 3,
+  /** Shrinking gains nothing with fewer (Stein 1956). */
+  fewestFreeCells: 3,
+  /** A decimal moves in at least so many steps to a deviation. */
+  stepsPerDeviation: 100,
+};
+
 /** When an answer gets a note or a wider interval. These are conventions, and were not measured. */
 export const NOTABLE = {
   /** A loss is worth a note if it is likely to be at least this share, and surely half of that. */

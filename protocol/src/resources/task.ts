@@ -135,7 +135,7 @@ export const TaskTerms = z.object({
         .int()
         .min(1)
         .max(1_000_000)
-        .describe('Cells whose noisy count is below are suppressed.'),
+        .describe('Cells whose noisy count is below are suppressed, unless a noisy sum shows that many people.'),
     })
     .describe('The limits on what the answer may reveal about a person.'),
   coordination: z
@@ -309,7 +309,7 @@ export const TaskStatus = z.object({
       overlapBound: z.int().min(1).describe('At most so many Vaults count the same person.'),
     })
     .optional()
-    .describe('Cells whose noisy count is below the product of both are suppressed (S5, B1).'),
+    .describe('Cells whose noisy count is below the product of both are suppressed, unless a sum is clear (S5, B1).'),
   training: TrainingStatus.optional().describe('The rounds; for class train.'),
   aggregator: z.string().max(128).optional().describe('Enterprise that runs the aggregator.'),
   result: z

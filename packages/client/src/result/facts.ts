@@ -1,5 +1,5 @@
 /** The context of a result's numbers: its plan, the Vaults that it covers, and its privacy loss. */
-import { spendingOf, type Plan } from '@scs/protocol/plan';
+import { hasClearSums, spendingOf, type Plan } from '@scs/protocol/plan';
 import { privacyLoss, type PrivacyLoss } from '@scs/protocol/privacy';
 import { vaultChoiceText, type Task } from '@scs/protocol/resources';
 import { coverageOf, unansweredWarning, type Coverage, type TaskRecord, type TaskResult } from '@scs/protocol/task';
@@ -58,6 +58,8 @@ export interface TaskFacts extends Omit<ResultFacts, 'plan' | 'unconfirmed' | 'n
   readonly importCounts?: readonly ImportCount[] | undefined;
   /** Set on a stored result, if nobody can tell whether its Vaults have imported records since. */
   readonly mayBeOutdated?: boolean | undefined;
+  /** Whether a cell may be shown for its sum. This marks the reports of protocol version 11 and later. */
+  readonly showsClearSums?: boolean | undefined;
 }
 
 export const taskFactsOf = (
@@ -71,6 +73,7 @@ export const taskFactsOf = (
     createdAt: new Date((record ?? status)?.history?.[0]?.time ?? 0),
     epsilon: plan?.epsilon ?? result.epsilon,
     vaults: result.vaults,
+    ...(hasClearSums(plan) && { showsClearSums: true }),
     chosen,
     coverage,
     privacyLoss: loss,

@@ -20,6 +20,7 @@ const valueJson = (column: ResultColumn, shown: ResultValue, hidesNoise: boolean
       value: unlessNoise(value, shown),
       low,
       high,
+      ...(shown.raw !== undefined && { raw: figuresOf(shown.raw, interval).value }),
       ...(isMarked(shown) && { mostlyNoise: true }),
       ...(shown.isFaint && { faint: true }),
       ...(mayBeBiased(column, shown) && { noiseOnly: true }),
