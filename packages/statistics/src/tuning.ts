@@ -63,8 +63,11 @@ export const BOUND_CHOICE = {
 
 /** A table's `maxRows` as a bound. Evidence: tools/bench/sql/row-limits.ts. */
 export const ROW_LIMIT = {
-  /** The row limit becomes a count's bound if the relative error is then at most this. */
-  affordable: 0.2,
+  /**
+   * The row limit becomes a count's bound if the relative error is then at most this. In a small group, noise hides a
+   * heavy minority, which a lower bound would clip unseen.
+   */
+  affordable: { usual: 0.08, inSmallGroup: 0.2 },
   /**
    * The row limit replaces a bound that it exceeds by at most this factor. `guessed` applies to a
    * count whose histogram has no visible bin.

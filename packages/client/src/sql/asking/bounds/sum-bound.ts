@@ -17,7 +17,7 @@ import {
   quantilesOf,
   type NormHistogram,
 } from '@scs/statistics/answer';
-import { Z95 } from '@scs/statistics/numbers';
+import { total, Z95 } from '@scs/statistics/numbers';
 import {
   centringOf,
   factorOf,
@@ -39,7 +39,7 @@ import {
   type PrivateSum,
   type Report,
 } from '@scs/planner';
-import { BOUND_CHOICE, CELL_SIZE, RANGE_CHOICE, ROW_LIMIT } from '@scs/statistics/tuning';
+import { BOUND_CHOICE, DEFAULT_LIMIT, RANGE_CHOICE, ROW_LIMIT } from '@scs/statistics/tuning';
 import { UsageError } from '../../../errors.ts';
 import type { PostProcessor } from '../post-processor.ts';
 import {
@@ -254,10 +254,14 @@ const prefersRowLimit = (bounding: Bounding, index: number, histogram: NormHisto
   const isTotal = aggregate.block.measures.some((measure) => isAdditive(measure) && measure.sums[0] === index);
   const rho = known.spendable?.get(aggregate.sumKeys[index]!);
   if (!followsRows || !isTotal || rho === undefined) return false;
-  const medianAmount = quantilesOf(populationOf(histogram, sum).smooth, (draw) => draw.amount)(0.5);
+  const { smooth } = populationOf(histogram, sum);
   const halfWidthAtLimit = Z95 * unitNoise(rho, setting.draws) * sum.sensitivity * limit;
-  const affordableHalfWidth = (ROW_LIMIT.affordable * medianAmount) / cells ** CELL_SIZE.spread;
-  return halfWidthAtLimit <= affordableHalfWidth;
+  // No typical cell is smaller. A guess would let the limit's noise spoil a table of many equal cells.
+  const leastCell = quantilesOf(smooth, ({ amount }) => amount)(0.5) / cells;
+  const isSmallGroup = quantilesOf(smooth, ({ counts }) => total(counts))(0.5) <= DEFAULT_LIMIT.smallGroup;
+  return (
+    halfWidthAtLimit <= leastCell * (isSmallGroup ? ROW_LIMIT.affordable.inSmallGroup : ROW_LIMIT.affordable.usual)
+  );
 };
 
 /**
