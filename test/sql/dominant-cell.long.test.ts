@@ -1,7 +1,4 @@
-/**
- * A stored table tells how to weigh cells, and which questions are not worth asking
- * (docs/design/intervals.md, "Weighting cells").
- */
+/** A stored table tells how to weigh cells (docs/design/intervals.md, "Weighting cells"). */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { textsOf } from '@scs/protocol/core';
 import { seededNormal } from '@scs/statistics/internal/numbers/gaussian.ts';
@@ -15,12 +12,11 @@ import { answerOfTask } from '@scs/client/internal/sql/task-answer.ts';
 import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { encodeSqlPlan, tablesOf } from '@scs/protocol/sql';
-import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import type { LocalGroup, LocalRunner } from '@scs/trial';
 import { compared, coverageOf, type Compared } from './coverage.ts';
 import { groupOf, snapshotOf } from './purchases.ts';
 import { serveSnapshot } from './serve/served.ts';
-import { multiplied, Submitter } from './spending.ts';
+import { multiplied } from './spending.ts';
 
 const SMALL = ['DELI', 'FLORAL', 'MEAT', 'PASTRY', 'SEAFOOD'];
 const catalogue = aSqlCatalogue({
@@ -153,19 +149,4 @@ test('a stored histogram with weights gives no bound to a mean', async () => {
   const runner = aRunner();
   for (const fresh of [false, true]) await asked(SPEND, runner, { fresh });
   expect((await asked(SPEND.replace('sum', 'avg'), runner)).isWeighted).toBe(false);
-});
-
-test('under --questions, a table by department refuses a question on a small one for free', async () => {
-  const submitter = new Submitter(aPolicy(), 1);
-  const vaults = aRunner();
-  const askAs = async (text: string, options: { questions?: number; budget?: number }) => {
-    const { preparation, runner } = await submitter.quote(plan(text), options, vaults);
-    return ask(preparation, runner, postgres);
-  };
-  const byBrand = (department: string) =>
-    askAs(`SELECT brand, sum(spend) FROM purchase WHERE department = '${department}' GROUP BY 1`, { questions: 200 });
-  await askAs(SPEND, { budget: 10 });
-  await expect(byBrand('TOYS')).rejects.toThrow(/a longer period\.$/);
-  expect(vaults.requests).toHaveLength(2);
-  expect((await byBrand('GROCERY')).paid).toHaveLength(2);
 });

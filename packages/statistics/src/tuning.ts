@@ -134,8 +134,6 @@ export const CELL_SIZE = {
   bestAlignment: 0.7,
   /** A bound is about this many times what a typical person adds. */
   boundToTypical: 2.5,
-  /** People come back, so a period that is n times as long has n to this power as many. */
-  newPeople: 0.6,
 };
 
 /** Evidence: sql-year. Its population with a long tail was held out. */

@@ -29,7 +29,7 @@ import type { TaskRequest, TaskRunner } from './runner.ts';
 import { partsOf } from './sites/plan.ts';
 import { borrowedFor } from './stored/borrowed-histograms.ts';
 import { derivedAnswer } from './stored/derived-answers.ts';
-import { guessedResults, weightsFrom } from './stored/earlier-breakdowns.ts';
+import { weightsFrom } from './stored/earlier-breakdowns.ts';
 import { earlierResultsIn, type EarlierResults } from './stored/earlier-results.ts';
 import { storedAnswer, type History, type ReleasedAnswer, type StoredStatement } from './stored/reuse.ts';
 
@@ -66,8 +66,6 @@ export interface Preparation extends BudgetedReport, Knowledge {
   /** The requested rho, or less where the Vaults' size bands lower the default limit. */
   readonly limit: Rho;
   readonly reused: ReadonlyMap<string, ReleasedAnswer>;
-  /** Under budget pacing, the guessed histograms of sums that have no earlier result. */
-  readonly guesses: EarlierResults;
   readonly pricing: Pricing | undefined;
   /**
    * One for each aggregate that must be asked. They are provisional while bounds are missing, and
@@ -259,19 +257,12 @@ const planHistograms = async (
   return report.table && normsPlan(overOf(report), budgets, pricing, weights, setting.needsApproval);
 };
 
-/** Under budget pacing, the keys of the sums that have neither a bound nor an earlier result. */
-const sumsToGuess = ({ budgets, earlier }: Allocation, { target }: BudgetRequest): string[] => {
-  if (!target?.pacing || target.isRequired) return [];
-  return budgets.flatMap(unknownSums).filter((key) => !earlier.has(key));
-};
-
 export const withoutSums = (question: BudgetedReport): Preparation => ({
   ...question,
   limit: question.budgetRequest.rho,
   known: { histograms: new Map(), given: new Map() },
   reused: new Map(),
   earlier: new Map(),
-  guesses: new Map(),
   pricing: undefined,
   budgets: [],
   bounds: undefined,
@@ -309,8 +300,7 @@ export const prepareSums = async (
     const { budgets } = allocation;
     const plan = await planHistograms(history, allocation, budgetRequest, setting);
     const bounds = plan && requestOf('bounds', { report, reused }, plan, rhoOf(unanswered) - rhoOf(budgets));
-    const guesses = await guessedResults(history, budgets, sumsToGuess(allocation, budgetRequest));
-    return { report, budgetRequest, setting, limit, reused, ...allocation, guesses, bounds };
+    return { report, budgetRequest, setting, limit, reused, ...allocation, bounds };
   };
 
   const newest = await earlierResultsIn(history, unanswered);

@@ -17,7 +17,6 @@ import { sizedAs, type PrivateAggregate, type Report } from '@scs/planner';
 import { ALL_NOISE, BOUND_SEARCH, PACING, TARGET_ERROR } from '@scs/statistics/tuning';
 import { ScsError } from '../../../errors.ts';
 import { possibleCellsIn, unitNoise } from '../bounds/sum-bound.ts';
-import type { EarlierResults } from '../stored/earlier-results.ts';
 import { bestCaseFactor, errorAt, leastError, rhoForError, type Knowledge } from './expected-error.ts';
 import { percent } from './rounding.ts';
 import { evenBudget, type AggregateBudget, type Basis } from './split.ts';
@@ -29,7 +28,6 @@ interface Judged extends Knowledge {
   readonly budgetRequest: { readonly rho: number };
   readonly limit: number;
   readonly reused: ReadonlyMap<string, unknown>;
-  readonly guesses: EarlierResults;
   readonly pricing: Pricing | undefined;
   readonly budgets: readonly AggregateBudget[];
   readonly bounds: object | undefined;
@@ -181,8 +179,6 @@ const refusalText = (preparation: Judged): Message | undefined => {
 /** Undefined if the question may be asked, as far as is known yet. */
 export const accuracyRefusal = (preparation: Judged & { readonly parts?: readonly Judged[] }): ScsError | undefined => {
   if (preparation.parts) return preparation.parts.map(accuracyRefusal).find(Boolean);
-  // A sum without an earlier result is judged by its guessed histogram.
-  const earlier = new Map([...preparation.earlier, ...preparation.guesses]);
-  const text = refusalText({ ...preparation, earlier });
+  const text = refusalText(preparation);
   return text === undefined ? undefined : new ScsError('AccuracyUnreachable', text);
 };
