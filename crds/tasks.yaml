@@ -1266,7 +1266,7 @@ spec:
                   properties:
                     budget:
                       description: The share of your privacy budget that spec.sql spends, such as 5%. By default it spends enough for an error
-                        of 5 %, and at most 10 % of your budget.
+                        of 5 to 8 %, and at most 10 % of your budget.
                       x-kubernetes-int-or-string: true
                       minimum: -9007199254740991
                       maximum: 9007199254740991

@@ -48,6 +48,8 @@ import { readSavedResult } from './result/saved-result.ts';
 import { RulesCache, type Rules, type RulesReader } from './session-rules.ts';
 import { keysIfGiven, keysOf, requireKeys, withTexts, type Settings } from './settings.ts';
 import { ask, findBounds } from './sql/asking/ask.ts';
+import type { QuoteRequest } from './sql/asking/budget-request.ts';
+import { hasGrownLimit } from './sql/asking/preparation.ts';
 import type { PostProcessor } from './sql/asking/post-processor.ts';
 import { spendingAt, spendingOn, Tally, type Cap, type Spent } from './sql/asking/budget/cap.ts';
 import { clusterRunner, OpenedResults, type Connection } from './sql/asking/cluster-runner.ts';
@@ -258,7 +260,12 @@ export class Session {
       kube && keys !== undefined
         ? clusterRunner({ ...this.#connection(rules, kube, options), onCreate }, quoteContext, options.name)
         : undefined;
-    return { quote: this.#underCap(await quoteOf(report, options, quoteContext, now, runner)), runner, created };
+    const quoteWith = async (request: QuoteRequest): Promise<ReportQuote> =>
+      this.#underCap(await quoteOf(report, request, quoteContext, now, runner));
+    const quote = await quoteWith(options);
+    // A limit that has grown must not refuse a question that fits under the cap without it.
+    const isOverCap = quote.obstacle?.code === 'CapReached' && hasGrownLimit(quote.preparation);
+    return { quote: isOverCap ? await quoteWith({ ...options, keepsLimit: true }) : quote, runner, created };
   }
 
   /** Pays nothing. Undefined unless the answer to every statement is stored. */

@@ -68,7 +68,7 @@ const WrittenPrivacy = z.object({
     .union([z.int(), z.string().max(16)])
     .optional()
     .describe(
-      'The share of your privacy budget that spec.sql spends, such as 5%. By default it spends enough for an error of 5 %, and at most 10 % of your budget.',
+      'The share of your privacy budget that spec.sql spends, such as 5%. By default it spends enough for an error of 5 to 8 %, and at most 10 % of your budget.',
     ),
   epsilon: z
     .union([z.number().positive(), EpsilonText])

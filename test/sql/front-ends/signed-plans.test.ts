@@ -1,7 +1,7 @@
 /**
  * Pins what manifests and flags are signed as. Release 8 wrote signed-plans.json, except for
- * `sql by default`, which follows the newest planner. A signer that plans otherwise after an upgrade
- * loses the Tasks that a question has paid for.
+ * `sql by default` and `--questions`, which follow the newest planner. A signer that plans otherwise after an
+ * upgrade loses the Tasks that a question has paid for.
  */
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -103,7 +103,7 @@ test.each([
   ['sql with terms', ['sql', COUNT, '--budget', '3%', '--quorum', '2', '--minimum', '50', '--usage', 'marketing']],
   ['sql with a sum', ['sql', SUM, '--epsilon', '0.3']],
   ['submit with a bound', ['submit', '-f', '-', '--bound', 'sum(cents)=900']],
-  ['submit with pacing', ['submit', '-f', '-', '--questions', '20']],
+  ['submit with a number of questions', ['submit', '-f', '-', '--questions', '20']],
   ['fit by default', ['fit', 'linear', ROWS, '--label', 'age']],
   ['audience by default', ['audience', BUYERS]],
   ['audience with terms', ['audience', OLDEST, '--best', '10%', '--budget', '7%', '--quorum', '2', '--max-fee', '80']],
@@ -114,8 +114,8 @@ test.each([
   expect(group.created.map(summaryOf)).toEqual(PINNED[name]);
 });
 
-test("a rule's budget does not change the pacing of a manifest", async () => {
+test("a rule's budget does not change the limit of a manifest", async () => {
   group.reset(await underRule({ budgetPercent: 10 }));
   await group.run(['submit', '-f', '-', '--questions', '20'], { input: JSON.stringify(aManifest({ sql: SUM })) });
-  expect(group.created.map(summaryOf)).toEqual(PINNED['submit with pacing']);
+  expect(group.created.map(summaryOf)).toEqual(PINNED['submit with a number of questions']);
 });

@@ -6,7 +6,7 @@
  */
 import { parseSym } from '@scs/protocol/core';
 import { UsageError } from '@scs/client/core';
-import { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR_PERCENT } from '@scs/client/sql';
+import { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR } from '@scs/client/sql';
 import { defineCommand, lacking, type InvocationOf, type Options } from '../../shell/command.ts';
 import { GENESIS_OPTIONS, KUBE_OPTIONS, portOf } from '../../shell/options.ts';
 import { askOptions, option, percentOption, QUESTIONS_OPTION } from '../../sql/options.ts';
@@ -27,7 +27,7 @@ const OPTIONS = {
   },
   within: {
     value: 'ERROR',
-    help: `the error that a question pays for, such as 2% (default: ${DEFAULT_ERROR_PERCENT}%, for at most ${DEFAULT_BUDGET_PERCENT}% of the budget)`,
+    help: `the error that a question pays for, such as 2% (default: ${DEFAULT_ERROR}, for at most ${DEFAULT_BUDGET_PERCENT}% of the budget)`,
   },
   ...QUESTIONS_OPTION,
   budget: { value: 'PERCENT', help: 'the share that each question spends, unless a client sets scs.budget' },

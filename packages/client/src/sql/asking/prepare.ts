@@ -8,6 +8,7 @@ import { withFoundKeys } from './keys/search.ts';
 import type { PostProcessor } from './post-processor.ts';
 import { findingOf, findingOfKeys, withFinding } from './preliminary.ts';
 import {
+  leftAfter,
   partsIn,
   prepareKeys,
   prepareSideSearch,
@@ -81,7 +82,7 @@ export const prepare = async (
     const rho = (left.rho * question.share) / report.statements.length;
     const own = { report: question.report, budgetRequest: { rho, maxRho: rho, fresh, ownPeriodOnly: true }, setting };
     const preparation = await (question.ofSide ? prepareSideSearch(own, report, runner) : prepareKeys(own, runner));
-    left = { ...left, rho: left.rho - rho, maxRho: left.maxRho - rho };
+    left = leftAfter(rho, left);
     questions.push({ ...question, preparation, left });
     // If the first question needs no Task, its answer goes into the report at once.
     const isFirstAndFree = questions.length === 1 && plannedRequests(preparation).length === 0;
