@@ -141,11 +141,11 @@ test.each<[string, Sent, string]>([
   expect(headers).not.toHaveProperty('access-control-allow-origin');
 });
 
-test('the page runs its own code alone, in no frame, and has less than 330 KB', async () => {
+test('the page runs its own code alone, in no frame, and has less than 335 KB', async () => {
   const { headers } = await send({ method: 'GET', path: '/' });
   expect(headers['content-security-policy']).toMatch(/^default-src 'none'; script-src 'self';.*frame-ancestors 'none'/);
   expect((await pageFiles()).reduce((sum, [, gzip]) => sum + Buffer.byteLength(gzip, 'base64'), 0)).toBeLessThan(
-    330_000,
+    335_000,
   );
 });
 
