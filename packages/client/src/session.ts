@@ -31,7 +31,7 @@ import { askLookalike, quoteLookalike } from './fit/joined/ask.ts';
 import { planLookalike } from './fit/joined/plan.ts';
 import { withCatalogueHint } from './governance/in-force.ts';
 import type { FitQuote, TrainingQuote } from './fit/quote.ts';
-import { withPresentImports } from './result/later-imports.ts';
+import { withPresentImports } from './sql/later-imports.ts';
 import { fitOfProof } from './fit/task-fit.ts';
 import { connect, taskName, type KubeAccess } from './kube/client.ts';
 import { pinned } from './kube/pinned.ts';

@@ -221,7 +221,7 @@ test("a share of the noise needs every allowed image accepted, because it relies
   const started = await (await aVault()).start({}, MEASUREMENT);
   const { policy } = started.genesis;
   const voted = { ...policy, enclave: { ...policy.enclave, measurements: [MEASUREMENT, NEW_IMAGE] } };
-  const plans = [{}, { sharedNoise: {} }, { join: {} }] as Parameters<typeof enclavesRefusal>[0][];
+  const plans = [{}, { sharedNoise: {} }, { kind: 'join' }] as Parameters<typeof enclavesRefusal>[0][];
   const codes = (under: typeof policy) => plans.map((plan) => enclavesRefusal(plan, under, started)?.code);
   expect(codes(policy)).toEqual([undefined, undefined, undefined]);
   expect(codes(voted)).toEqual([undefined, 'PolicyNotAccepted', 'PolicyNotAccepted']);

@@ -8,7 +8,7 @@ import { fitOfRows, withNewestMethod, type PlannedFit, type PlannedRows } from '
 import type { FitOptions } from '../api/options.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
 import { withRulesOn } from '../permissions/ruled-quote.ts';
-import { withLaterImports } from '../result/later-imports.ts';
+import { withLaterImports } from '../sql/later-imports.ts';
 import { openProof } from '../result/open-proof.ts';
 import { readProof } from '../result/proof.ts';
 import { runTask, type Connection } from '../sql/asking/cluster-runner.ts';

@@ -7,7 +7,7 @@ import { ScsError } from '../errors.ts';
 import type { FitAnswer } from '../fit/answer.ts';
 import { lookalikeOf } from '../fit/joined/answer.ts';
 import { fitOfProof } from '../fit/task-fit.ts';
-import { modelImportNotes, withPresentImports } from '../result/later-imports.ts';
+import { modelImportNotes, withPresentImports } from '../sql/later-imports.ts';
 import type { TaskProof } from '../result/proof.ts';
 import type { Settings } from '../settings.ts';
 import { queryAnswer } from '../spec-query/answer.ts';

@@ -3,12 +3,12 @@ import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
 import { tryCluster } from '../genesis/optional-cluster.ts';
 import type { KubeAccess } from '../kube/client.ts';
 import type { Settings } from '../settings.ts';
-import { importedWarning, laterImports } from '../sql/asking/stored/validity.ts';
-import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
-import { importCountsOf, type ImportCount } from './facts.ts';
-import { IMPORTS_UNKNOWN } from './notes.ts';
-import type { TaskProof } from './proof.ts';
-import { recordsOfRounds } from './rounds.ts';
+import { importedWarning, laterImports } from './asking/stored/validity.ts';
+import type { PrintableAnswer } from './output/printable-answer.ts';
+import { importCountsOf, type ImportCount } from '../result/facts.ts';
+import { IMPORTS_UNKNOWN } from '../result/notes.ts';
+import type { TaskProof } from '../result/proof.ts';
+import { recordsOfRounds } from '../result/rounds.ts';
 
 type Answer = Pick<PrintableAnswer, 'warnings' | 'tasks'>;
 
