@@ -1,8 +1,10 @@
 /** Checks that the masters export every metric that the chart's alerts use (N7). */
 import { readFileSync } from 'node:fs';
+import { rootCertificates } from 'node:tls';
 import { Registry } from 'prom-client';
 import { expect, test } from 'vitest';
 import { silent } from '@scs/runtime/testing/loggers.ts';
+import { publishCertificateExpiry } from '../kube/certificate-expiry.ts';
 import { queueMetrics } from '../kube/metrics.ts';
 import { SimulatedMasters } from './log/testing/simulated-masters.ts';
 import { archiveMetrics, CONDITION_CODES, forgettingMetrics, masterMetrics, settlementMetrics } from './metrics.ts';
@@ -29,6 +31,7 @@ const toldBy = async (): Promise<string> => {
     gas: () => 0n,
   });
   queueMetrics(registry, 'projection');
+  publishCertificateExpiry(registry, { certificatePem: rootCertificates[0]! }, () => 0);
   taskMetrics(registry, {
     log,
     tasks: new TaskIndex(log),

@@ -1,6 +1,7 @@
 /** Tests the output of `status` at each stage of a task. */
 import { describe, expect, test } from 'vitest';
 import { encodeCanonical, hex } from '@scs/protocol/core';
+import { withStoredPlan } from '@scs/protocol/plan';
 import { API_VERSION, type Task, type TaskStatus } from '@scs/protocol/resources';
 import { coverageFrom } from '@scs/protocol/task';
 import { aTask } from '@scs/protocol/testing/task.ts';
@@ -68,7 +69,7 @@ test('under way: what is waited for, deadlines from the record beside it, the Va
         { state: 'resolving', height: 6, time: '2026-01-01T00:00:00.300Z' },
         { state: 'dispatched', height: 9, time: '2026-01-01T00:00:12.000Z' },
       ],
-      proof: proofOf(record),
+      proof: proofOf(withStoredPlan(record)),
     }),
     [
       { time: '2026-01-01T00:00:12Z', type: 'Normal', reason: 'Dispatched', message: 'dispatched at height 9' },
