@@ -111,7 +111,10 @@ export const outcomeOf = async (
   const vaults = payloads.length;
   const sums = roundedSums(plan, unroundedSums);
   const noiseShares = noiseSharesOf(plan, survivors);
-  const resultOf = (numbers: readonly bigint[]): TaskResult => combine(envelope, plan, numbers, vaults, noiseShares);
+  const resultOf = (numbers: readonly bigint[]): TaskResult => ({
+    ...combine(envelope, plan, numbers, vaults),
+    ...(noiseShares && { noiseShares }),
+  });
   if (quantileRanges) return { result: withQuantileRanges(resultOf(sums), plan, sums) };
   if (!round || !training || !vector) return { result: resultOf(sums) };
 

@@ -102,9 +102,7 @@ export {
   computeOf,
   domainsRead,
   featuresToKeep,
-  hasClearSums,
   hasThreshold,
-  isReport,
   joinOf,
   keepsInVault,
   linkedSources,
@@ -123,7 +121,6 @@ export {
   tablesLinked,
   tablesRead,
   tablesUsed,
-  withClearSums,
   withRecordCap,
   type PlanOf,
   type ProgramPlan,
@@ -151,7 +148,6 @@ export {
   withSharedNoise,
   type NoisedSum,
 } from './shared-noise.ts';
-export { minShownCount, shownReportNumbers } from './suppression.ts';
 export { spendingOf } from './spending.ts';
 export { basisColumns, shrunkEigenpairs, stepInBasis } from './fits/weighted/basis.ts';
 export { hessianSignalToNoise, hasUnitWeights } from './fits/weighted/bounds.ts';

@@ -94,19 +94,17 @@ export const answerCommand = (
   task: TaskRecord,
   vault: string,
   sequence: bigint,
-  said: { code: string; message: string } | { imports?: number } = {},
+  refusal?: { code: string; message: string },
 ): CommandOf<'vault.answer'> => {
-  const answer =
-    'code' in said
-      ? ({ kind: 'refused', ...said } as const)
-      : ({
-          kind: 'reserved',
-          microRho: task.plan!.microRho,
-          snapshotCommitment: digestOf(`snapshot ${vault} ${task.uid}`),
-          consentCommitment: digestOf(`consent ${vault} ${task.uid}`),
-          journal: journalAt(vault, sequence),
-          ...said,
-        } as const);
+  const answer = refusal
+    ? ({ kind: 'refused', ...refusal } as const)
+    : ({
+        kind: 'reserved',
+        microRho: task.plan!.microRho,
+        snapshotCommitment: digestOf(`snapshot ${vault} ${task.uid}`),
+        consentCommitment: digestOf(`consent ${vault} ${task.uid}`),
+        journal: journalAt(vault, sequence),
+      } as const);
   return signedAnswer(group, { task: task.uid, vault, answer });
 };
 export const signedAnswer = (

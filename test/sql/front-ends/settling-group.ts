@@ -76,19 +76,14 @@ export const aManifest = (spec: object) => ({
   },
 });
 
-const offerTables = (world: World, { imports }: Published): void => {
+const offerTables = (world: World): void => {
   const domains = ['person', 'retail.purchase', 'sale'].map((name) => ({
     name,
     usages: [...usages],
     classes: [...CLASSES],
   }));
   world.block(
-    ...vaultNames.map((vault) =>
-      registerCommand(
-        world,
-        anOffer(vault, { revision: 1, sizeBand: 0, domains, ...(imports !== undefined && { imports }) }),
-      ),
-    ),
+    ...vaultNames.map((vault) => registerCommand(world, anOffer(vault, { revision: 1, sizeBand: 0, domains }))),
   );
 };
 
@@ -96,8 +91,6 @@ const offerTables = (world: World, { imports }: Published): void => {
 export interface Published {
   readonly slots?: (table: string) => readonly PublishedSlot[];
   readonly odometers?: readonly PublicOdometer[];
-  /** The import count that each Vault offers, and signs into its reservations. */
-  readonly imports?: number | undefined;
 }
 
 const identifiers = identifiersOf(CATALOGUE, 'sale').map(({ column }) => column);
@@ -169,11 +162,7 @@ export class SettlingGroup implements AsyncDisposable {
     if (name === 'selfsubjectreviews') return { body: { status: { userInfo: { username: 'roastery' } } } };
     if (body && name === 'tasks') return this.#create(body as Task).catch((error: unknown) => forbidden(String(error)));
     if (kind === 'domains') {
-      const {
-        imports,
-        slots = () => vaultNames.map((vault) => aSlot(vault, { imports })),
-        odometers = [],
-      } = this.published;
+      const { slots = () => vaultNames.map((vault) => aSlot(vault)), odometers = [] } = this.published;
       return { body: { status: { places: slots(name), odometers } } };
     }
     if (name === 'tasks') return this.#list(selection);
@@ -216,7 +205,7 @@ export class SettlingGroup implements AsyncDisposable {
       resultKey: RESULT_KEY,
       at: this.now().getTime(),
       admit: { type: 'task.admit', uid, name, namespace: NAMESPACE, spec, user: 'roastery' },
-      prepare: (world) => offerTables(world, this.published),
+      prepare: offerTables,
     });
     this.#keep(settled);
     return settled.task;

@@ -24,7 +24,6 @@ export type JournalKind =
   | 'lost'
   | 'succession'
   | 'records'
-  | 'same-records'
   | 'undo'
   | 'waive'
   | 'consents'

@@ -26,11 +26,10 @@ export const withFields = (manifest: Manifest): VaultOffer['domains'] => {
 
 export type UnsuppliedByTable = Readonly<Record<string, string[] | undefined>>;
 
-/** The facts that a Vault's imports add to its offer. The columns are by table. */
+/** The facts that a Vault's imports add to its offer, by table. */
 export interface ImportedFacts {
   readonly unsupplied?: UnsuppliedByTable | undefined;
   readonly outside?: Readonly<Record<string, OutsideColumns | undefined>> | undefined;
-  readonly imports?: number | undefined;
 }
 
 export const importedFactsOf = (offer: VaultOffer | undefined): ImportedFacts => {
@@ -38,7 +37,6 @@ export const importedFactsOf = (offer: VaultOffer | undefined): ImportedFacts =>
   return {
     unsupplied: Object.fromEntries(domains.map(({ name, unsupplied }) => [name, unsupplied])),
     outside: Object.fromEntries(domains.map(({ name, outside }) => [name, outside])),
-    imports: offer?.imports,
   };
 };
 

@@ -55,12 +55,7 @@ const vectorRows = (result: TaskResult, plan: Plan | undefined): Row[] => {
   }));
 };
 
-export const resultCsv = (
-  result: TaskResult,
-  catalogue?: Catalogue,
-  { plan, coverage }: ResultFacts = {},
-  hidesNoise = false,
-): string => {
+export const resultCsv = (result: TaskResult, catalogue?: Catalogue, { plan, coverage }: ResultFacts = {}): string => {
   const coverageFields = [
     result.vaults,
     coverage?.total,
@@ -71,7 +66,7 @@ export const resultCsv = (
     const notes = [mostlyNoise && 'mostly noise', note].filter(Boolean).join('; ');
     return [
       ...names.map(textField),
-      hidesNoise && mostlyNoise ? '' : value,
+      value,
       low,
       high,
       value === undefined,

@@ -28,7 +28,6 @@ import {
   spendingOf,
   storedPlan,
   trainingOf,
-  withClearSums,
   withRecordCap,
   type NoiseShares,
   type Plan,
@@ -139,7 +138,7 @@ const resolvePlan = (spec: TaskSpec, genesis: Genesis, own: OwnAttributesOf): { 
   if (!resolution.ok) return refuse(resolution.rejection);
   const priced = withPriceFactor(resolution.value.plan);
   return {
-    plan: withClearSums(withRecordCap(priced)),
+    plan: withRecordCap(priced),
     deprecations: resolution.value.warnings.map((text) => noteOf('attribute-deprecated', text)),
   };
 };

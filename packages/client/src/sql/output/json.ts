@@ -7,9 +7,7 @@ import { ageSeconds, taskNotes } from './notes.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTask } from './printable-answer.ts';
 import { clippedFigures, distinctNames, figuresOf, isMarked, mayBeBiased, plainText, typeName } from './values.ts';
 
-const valueJson = (column: ResultColumn, shown: ResultValue, hidesNoise: boolean): Row[string] => {
-  // JSON writes NaN as null.
-  const unlessNoise = (number: number, of: ResultValue): number => (hidesNoise && isMarked(of) ? NaN : number);
+const valueJson = (column: ResultColumn, shown: ResultValue): Row[string] => {
   const { text, interval } = shown;
   if (text === null) return null;
   if (interval) {
@@ -17,17 +15,14 @@ const valueJson = (column: ResultColumn, shown: ResultValue, hidesNoise: boolean
     const unbiased = interval.unbiased && figuresOf(text, interval.unbiased);
     const clipped = clippedFigures(shown);
     return {
-      value: unlessNoise(value, shown),
+      value,
       low,
       high,
-      ...(shown.raw !== undefined && { raw: figuresOf(shown.raw, interval).value }),
       ...(isMarked(shown) && { mostlyNoise: true }),
       ...(shown.isFaint && { faint: true }),
       ...(mayBeBiased(column, shown) && { noiseOnly: true }),
       ...(unbiased && { unbiased: { low: unbiased.low, high: unbiased.high } }),
-      ...(clipped && {
-        clipped: { value: unlessNoise(clipped.value, shown.clipped!), low: clipped.low, high: clipped.high },
-      }),
+      ...(clipped && { clipped: { value: clipped.value, low: clipped.low, high: clipped.high } }),
       ...shown.trial,
     };
   }
@@ -35,7 +30,7 @@ const valueJson = (column: ResultColumn, shown: ResultValue, hidesNoise: boolean
   return type === 'number' ? Number(text) : type === 'boolean' ? text === 't' : plainText(column, text);
 };
 
-const statementJson = (table: PrintableTable, hidesNoise: boolean): Statement => {
+const statementJson = (table: PrintableTable): Statement => {
   const { title, sql, result, bounds, tasks, notes, intervalsCover = 'noise' } = table;
   const { columns, rows, cells, suppressed, scaledDown, clipped } = result;
   const names = distinctNames(columns);
@@ -49,9 +44,7 @@ const statementJson = (table: PrintableTable, hidesNoise: boolean): Statement =>
       noised: column.noised,
       ...(column.bounds && { bound: boundPhrase(column) }),
     })),
-    rows: rows.map((row) =>
-      Object.fromEntries(row.map((value, i) => [names[i]!, valueJson(columns[i]!, value, hidesNoise)])),
-    ),
+    rows: rows.map((row) => Object.fromEntries(row.map((value, i) => [names[i]!, valueJson(columns[i]!, value)]))),
     intervalsCover,
     cells,
     suppressed,
@@ -89,9 +82,9 @@ const taskJson = (printable: PrintableTask, now: Date): AnsweringTask => {
   };
 };
 
-export const answerOf = ({ warnings, tables, tasks, hidesNoise = false }: PrintableAnswer, now: Date): PlainAnswer => ({
+export const answerOf = ({ warnings, tables, tasks }: PrintableAnswer, now: Date): PlainAnswer => ({
   warnings: textsOf(warnings),
-  statements: tables.map((table) => statementJson(table, hidesNoise)),
+  statements: tables.map(statementJson),
   tasks: tasks.map((task) => taskJson(task, now)),
 });
 
@@ -105,7 +98,7 @@ export const allNotesOf = (answer: PrintableAnswer, now: Date): CodedNote[] => [
 ];
 
 export const answerJson = (answer: PrintableAnswer, now: Date): object => {
-  const { files, trial, hidesNoise } = answer;
-  const fields = files ? (JSON.parse(files.json(hidesNoise)) as object) : { trial, ...answerOf(answer, now) };
+  const { files, trial } = answer;
+  const fields = files ? (JSON.parse(files.json()) as object) : { trial, ...answerOf(answer, now) };
   return { ...fields, allNotes: allNotesOf(answer, now) };
 };
