@@ -4,9 +4,10 @@ import { Registry } from 'prom-client';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ScsError } from '@scs/client/core';
 import { DAY_MS } from '@scs/protocol/core';
+import { RUN_OF_LABEL } from '@scs/protocol/resources';
 import type { LivenessCheck, ReadinessCheck } from '../kube/health.ts';
 import { runSigner } from './signer.ts';
-import { COMPLETED, RUNNING } from './testing/fake-masters.ts';
+import { aSignedTask, COMPLETED, RUNNING } from './testing/fake-masters.ts';
 import { BINDING, SHORT, TestSigner } from './testing/test-signer.ts';
 
 /** Nothing here waits for I/O, so one turn of the event loop finishes all work that is due. */
@@ -55,6 +56,23 @@ test('it answers an applied Task, and sends no request once it has stopped', asy
   signer.requests = [];
   await pass(10);
   expect(signer.requests).toEqual([]);
+});
+
+test("in the masters' own cluster, a run's result is delivered without waiting for the next poll", async () => {
+  const signer = new TestSigner();
+  await start(signer);
+  signer.apply();
+  await turn();
+  const { metadata, ...run } = aSignedTask('run');
+  const labelled = { ...metadata, namespace: 'roastery', labels: { [RUN_OF_LABEL]: 'buyers' } };
+  const spec = { ...run.spec, authorization: {} };
+  const created = signer.cluster.put({ ...run, metadata: labelled, spec, status: RUNNING });
+  await turn();
+
+  signer.masters.show(COMPLETED);
+  signer.cluster.put({ ...created, status: COMPLETED });
+  await turn();
+  expect(signer.shown()).toBe('Ready Answered');
 });
 
 test('Tasks that arrive together share the day', async () => {

@@ -1,6 +1,6 @@
 /** Runs the signer's loops: it watches the applied Tasks, their answers, and its policy. */
 import { hostname } from 'node:os';
-import { GROUP, isUnsigned, QUESTION_LABEL } from '@scs/protocol/resources';
+import { GROUP, isUnsigned, QUESTION_LABEL, RUN_OF_LABEL } from '@scs/protocol/resources';
 import { errorFields } from '@scs/runtime';
 import { createEventRecorder } from '../kube/events.ts';
 import type { Health } from '../kube/health.ts';
@@ -27,11 +27,12 @@ const POLICY_POLL_MS = { ready: 5_000, unready: 1_000 };
 const isAsked = ({ spec, metadata }: AppliedTask): boolean =>
   isUnsigned(spec) && metadata.deletionTimestamp === undefined;
 
-/** The cache needs only enough of a signed Task to tell that it is one. */
+/** The cache needs only enough of a signed Task to tell that it is one, and whether it has a result. */
 const withoutSignedContent = (task: AppliedTask): AppliedTask => {
   if (isUnsigned(task.spec)) return task;
-  const { apiVersion, kind, metadata } = task;
-  return { apiVersion, kind, metadata: { ...metadata, annotations: {} }, spec: { authorization: {} } };
+  const { apiVersion, kind, metadata, status } = task;
+  const signed = { apiVersion, kind, metadata: { ...metadata, annotations: {} }, spec: { authorization: {} } };
+  return status?.result ? { ...signed, status: { result: status.result } } : signed;
 };
 
 /** The signer is ready while it would accept a Task that is applied or edited now. */
@@ -134,6 +135,10 @@ export const runSigner = async (
       const isResync = type === 'modified' && old.metadata.resourceVersion === object.metadata.resourceVersion;
       if (isResync && context.finished.has(object.metadata.name)) return;
       if (isUnsigned(object.spec)) queue.add(object.metadata.name);
+      // A run that has queued for minutes is polled only every few seconds.
+      const runOf = object.metadata.labels?.[RUN_OF_LABEL];
+      const hasNewResult = type === 'modified' && object.status?.result && !old.status?.result;
+      if (runOf !== undefined && hasNewResult) queue.add(runOf);
     },
   });
   reportMetrics(health.registry, () => tasks.list(), context);
