@@ -95,6 +95,7 @@ test('each alert links to its heading, and alerts and dashboards ask for figures
   const told =
     read('vault/src/health.ts') +
     read('operator/src/kube/metrics.ts') +
+    read('operator/src/kube/certificate-expiry.ts') +
     read('operator/src/sponsor/metrics.ts') +
     read('operator/src/agent/collateral.ts') +
     read('operator/src/agent/vaults/vault-metrics.ts') +
