@@ -134,6 +134,11 @@ test('a lowered share is paid before the new one, which then counts on an instal
   expect(sharesOf({ ...given, records: [A, B], budget: inTwoParts(200) })).toBe('25 from 50 for b, 15');
 });
 
+test('equal schedules get equal shares of a room that their number does not divide', () => {
+  const stored = aPool({ a: aShare(20), b: aShare(20) }, { untilMs: NOON });
+  expect(sharesOf({ records: [A, B, aRecord('c')], stored, budget: { left: 598 } })).toBe('9, 9, 9');
+});
+
 test('an unfinished run counts with what it has paid', () => {
   const begun = aRecord('a', { steps: [aStep({ answers: false, microRho: 20 })] });
   const budget = { left: 980 };

@@ -133,8 +133,14 @@ const divide = (room: number, bids: readonly Bid[], wantedBy: (bid: Bid) => numb
     const open = bids.length - amounts.size;
     if (wantedBy(bid) <= (rest() * (open + 1)) / (2 * open)) amounts.set(bid, wantedBy(bid));
   }
-  for (const bid of modestFirst.filter((one) => !amounts.has(one)))
-    amounts.set(bid, Math.min(wantedBy(bid), Math.floor(rest() / (bids.length - amounts.size))));
+  for (const bid of modestFirst.filter((one) => !amounts.has(one))) {
+    const equalPart = Math.floor(rest() / (bids.length - amounts.size));
+    if (wantedBy(bid) <= equalPart) amounts.set(bid, wantedBy(bid));
+  }
+  // The remainder goes to nobody. In a small budget, it would make equal schedules' shares differ by percents.
+  const unsatisfied = bids.filter((bid) => !amounts.has(bid));
+  const equalPart = Math.floor(rest() / unsatisfied.length);
+  for (const bid of unsatisfied) amounts.set(bid, equalPart);
   return amounts;
 };
 
