@@ -19,6 +19,8 @@ const line = z.string().regex(/^[^\p{Cc}\p{Cf}\p{Cs}\u2028\u2029]*$/u, 'must be 
 const commit = z
   .string()
   .regex(/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/, 'must be the whole name of a commit, as git rev-parse prints it');
+const NO_VALUE = 'must be a whole number, or stand in quotes';
+const parameterValue = z.union([line.max(4000), z.int(NO_VALUE)], NO_VALUE);
 
 export const MAX_CATALOGUE_CHANGES = 200;
 /** The epoch ends as soon as the proposal is accepted. */
@@ -28,9 +30,7 @@ export const Change = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('policy'),
     /** The new values by parameter name, both written as in a genesis file. */
-    set: z
-      .record(line.max(100), z.union([line.max(4000), z.int()], 'must be a whole number, or stand in quotes'))
-      .exactOptional(),
+    set: z.record(line.max(100), parameterValue).exactOptional(),
     /** The images to allow, and below, those to retire. */
     allow: z
       .array(z.strictObject({ measurement: hex(48), source: commit.exactOptional() }))
