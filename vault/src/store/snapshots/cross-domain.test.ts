@@ -172,17 +172,18 @@ if (LONG_RUN)
   });
 
 if (LONG_RUN)
-  test('B5: two reservations that charge different people over many steps both end', async () => {
+  test('B4, B5: of reservations in many steps, one that some people cannot afford is refused, and the others end', async () => {
     await store.close();
     store = await openStore(folder, { ...options(folder), wordsPerStep: 1 });
     const names = Array.from({ length: 320 }, (_, i) => `s${i}`);
     await fill(store, names.map(bought), names.map(granted));
     await accounts(names.filter((_, i) => i % 2 === 0).map((name) => [name, 'high']));
-    const charged = async (task: string, domain: string, ask: bigint): Promise<number> => {
+    const charged = async (task: string, domain: string, ask: bigint): Promise<number | string> => {
       const request = { task, submitter: 'x', nonce: task, domain, usage: 'marketing', ask, limit: 25n } as const;
       const reserved = await store.reserve(request);
-      return reserved.ok ? (await store.eligible(reserved.reservation)).size : 0;
+      return reserved.ok ? (await store.eligible(reserved.reservation)).size : reserved.code;
     };
     expect(await charged('elsewhere', OTHER, 20n)).toBe(160);
-    expect(await Promise.all([charged('dear', DOMAIN, 10n), charged('cheap', DOMAIN, 1n)])).toEqual([160, 320]);
+    const atOnce = [charged('dear', DOMAIN, 10n), charged('cheap', DOMAIN, 1n), charged('cheap too', DOMAIN, 2n)];
+    expect(await Promise.all(atOnce)).toEqual(['BudgetExhausted', 320, 320]);
   });
