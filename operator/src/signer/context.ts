@@ -23,6 +23,8 @@ export interface SignerContext extends Installation {
   readonly masters: Masters;
   /** The unsigned Tasks that are applied now. */
   readonly tasks: () => readonly AppliedTask[];
+  /** Whether the run of this name is beside its applied Task, so that each of its changes starts a reconcile. */
+  readonly isWatched: (run: string) => boolean;
   readonly records: Records;
   readonly pools: Pools;
   /** By the question's id. */

@@ -9,9 +9,18 @@ import type { Progress } from './progress.ts';
 const CHECKING_PAUSE = { minMs: 100, maxMs: 15_000, ageDivisor: 100 };
 const PLANNING_PAUSE = { minMs: 2_000, maxMs: 300_000, ageDivisor: 10 };
 
-/** The pause before the next reconcile, which grows with the time since anything happened. */
-const pauseMs = ({ isRunning }: Progress, ageMs: number): number => {
-  const { minMs, maxMs, ageDivisor } = isRunning ? CHECKING_PAUSE : PLANNING_PAUSE;
+/** The signed Tasks of an applied one. */
+interface Runs {
+  readonly lastSignedMs: number;
+  readonly areWatched: boolean;
+}
+
+/**
+ * The pause before the next reconcile, which grows with the time since anything happened. Quick checks of watched runs
+ * would only fill the queue, in which a finished answer then waits.
+ */
+const pauseMs = ({ isRunning }: Progress, { areWatched }: Runs, ageMs: number): number => {
+  const { minMs, maxMs, ageDivisor } = isRunning && !areWatched ? CHECKING_PAUSE : PLANNING_PAUSE;
   return Math.min(maxMs, minMs + ageMs / ageDivisor);
 };
 
@@ -40,7 +49,7 @@ export const decideRequeue = (
   task: AppliedTask,
   progress: Progress,
   status: TaskStatus,
-  lastSignedMs: number,
+  runs: Runs,
   nowMs: number,
 ): RequeueDecision => {
   const ttlLeftMs = expiryMs(task, status) - nowMs;
@@ -48,13 +57,13 @@ export const decideRequeue = (
   // reported failure, so a signed Task that seems to have failed may still have a result.
   if (ttlLeftMs <= 0) return { type: 'delete', withSteps: progress.phase === 'Ready' };
   const transitions = (status.conditions ?? []).map(({ lastTransitionTime }) => Date.parse(lastTransitionTime));
-  const ageMs = Math.max(0, nowMs - Math.max(lastSignedMs, ...transitions));
+  const ageMs = Math.max(0, nowMs - Math.max(runs.lastSignedMs, ...transitions));
   const { nextRunAt } = status.signer ?? {};
   const nextRunMs = progress.retryAtMs ?? (nextRunAt === undefined ? Infinity : Date.parse(nextRunAt));
   const untilRunMs = nextRunMs > nowMs ? nextRunMs - nowMs : Infinity;
   // A Task with a next run is always polled, because a long timer would miss a correction of the clock.
   if (ageMs <= OLD_MS || !isFinished(status) || nextRunMs < Infinity || progress.isRunning)
-    return { type: 'poll', requeueAfterMs: Math.min(ttlLeftMs, untilRunMs, pauseMs(progress, ageMs)) };
+    return { type: 'poll', requeueAfterMs: Math.min(ttlLeftMs, untilRunMs, pauseMs(progress, runs, ageMs)) };
   if (ttlLeftMs === Infinity) return { type: 'checkInTurns' };
   return { type: 'checkInTurns', requeueAfterMs: Math.min(ttlLeftMs, MAX_TIMER_MS) };
 };

@@ -58,16 +58,21 @@ test('it answers an applied Task, and sends no request once it has stopped', asy
   expect(signer.requests).toEqual([]);
 });
 
-test("in the masters' own cluster, a run's result is delivered without waiting for the next poll", async () => {
+test("in the masters' own cluster, a run is hardly polled, and its result is delivered at once", async () => {
   const signer = new TestSigner();
-  await start(signer);
+  const { pass } = await start(signer);
   signer.apply();
   await turn();
-  const { metadata, ...run } = aSignedTask('run');
+  const { metadata, ...run } = aSignedTask(signer.masters.admitted[0]!.step.name);
   const labelled = { ...metadata, namespace: 'roastery', labels: { [RUN_OF_LABEL]: 'buyers' } };
   const spec = { ...run.spec, authorization: {} };
   const created = signer.cluster.put({ ...run, metadata: labelled, spec, status: RUNNING });
   await turn();
+
+  let reads = 0;
+  signer.masters.onRequest = () => reads++;
+  await pass(20);
+  expect(reads).toBeLessThan(10);
 
   signer.masters.show(COMPLETED);
   signer.cluster.put({ ...created, status: COMPLETED });

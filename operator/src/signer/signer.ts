@@ -27,12 +27,11 @@ const POLICY_POLL_MS = { ready: 5_000, unready: 1_000 };
 const isAsked = ({ spec, metadata }: AppliedTask): boolean =>
   isUnsigned(spec) && metadata.deletionTimestamp === undefined;
 
-/** The cache needs only enough of a signed Task to tell that it is one, and whether it has a result. */
+/** The cache needs only enough of a signed Task to tell that it is one. */
 const withoutSignedContent = (task: AppliedTask): AppliedTask => {
   if (isUnsigned(task.spec)) return task;
-  const { apiVersion, kind, metadata, status } = task;
-  const signed = { apiVersion, kind, metadata: { ...metadata, annotations: {} }, spec: { authorization: {} } };
-  return status?.result ? { ...signed, status: { result: status.result } } : signed;
+  const { apiVersion, kind, metadata } = task;
+  return { apiVersion, kind, metadata: { ...metadata, annotations: {} }, spec: { authorization: {} } };
 };
 
 /** The signer is ready while it would accept a Task that is applied or edited now. */
@@ -109,6 +108,7 @@ export const runSigner = async (
     waiting: new Map(),
     finished: new Set(),
     tasks: () => tasks.list().filter(isAsked),
+    isWatched: (run) => tasks.get(config.taskNamespace, run) !== undefined,
     turns: new Turns((name) => void queue.add(name)),
     newcomers: new Map(),
   };
@@ -135,10 +135,8 @@ export const runSigner = async (
       const isResync = type === 'modified' && old.metadata.resourceVersion === object.metadata.resourceVersion;
       if (isResync && context.finished.has(object.metadata.name)) return;
       if (isUnsigned(object.spec)) queue.add(object.metadata.name);
-      // A run that has queued for minutes is polled only every few seconds.
       const runOf = object.metadata.labels?.[RUN_OF_LABEL];
-      const hasNewResult = type === 'modified' && object.status?.result && !old.status?.result;
-      if (runOf !== undefined && hasNewResult) queue.add(runOf);
+      if (runOf !== undefined && !isResync) queue.add(runOf);
     },
   });
   reportMetrics(health.registry, () => tasks.list(), context);

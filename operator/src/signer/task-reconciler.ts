@@ -132,8 +132,12 @@ const reconcile = async (context: SignerContext, name: string, task: AppliedTask
     await prune(context, task, record).catch((error: unknown) =>
       context.logger.warn({ task: name, code: errorCode(error) }, 'superseded runs could not be pruned'),
     );
-  const lastSignedMs = Math.max(...own.map(({ steps }) => steps.at(-1)?.signedAtMs ?? 0));
-  const next = decideRequeue(task, progress, status, lastSignedMs, context.clock.now());
+  const lastSteps = own.flatMap(({ steps }) => steps.slice(-1));
+  const runs = {
+    lastSignedMs: Math.max(0, ...lastSteps.map(({ signedAtMs }) => signedAtMs)),
+    areWatched: lastSteps.some((step) => context.isWatched(step.name)),
+  };
+  const next = decideRequeue(task, progress, status, runs, context.clock.now());
   if (next.type === 'delete') {
     if (next.withSteps) await deleteSteps(context, own);
     await context.cluster.delete(refOf(task), { uid: task.metadata.uid });

@@ -160,6 +160,7 @@ export class TestSigner {
       tasks: () => cluster.all<AppliedTask>('Task'),
       turns: new Turns(() => undefined),
       newcomers: new Map(),
+      isWatched: () => false,
       waiting: new Map(),
       finished: new Set(),
       events: { record: (event) => void this.events.push(event) },
