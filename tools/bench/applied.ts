@@ -7,8 +7,8 @@ import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import { API_VERSION, RUN_OF_LABEL, type Task } from '@scs/protocol/resources';
 import { step } from '../scripts/host/progress.ts';
 import { digits, median, seconds } from './figures.ts';
-import { fund, stageOf } from './latency.ts';
 import type { BenchReport } from './report.ts';
+import { fund, stageOf } from './throughput/stage.ts';
 import { watched, type Watched } from './watched.ts';
 
 const NAMESPACE = 'roastery';

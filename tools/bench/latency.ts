@@ -8,60 +8,23 @@ import { setTimeout } from 'node:timers/promises';
 import { parse } from 'yaml';
 import { scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
-import { decodeGenesis } from '@scs/protocol/governance';
 import type { Task } from '@scs/protocol/resources';
 import { isTerminal } from '@scs/protocol/rules';
-import { kubeconfigPath, loadImages, userKubeconfig } from '../cluster/cluster.ts';
-import { runtimeOf } from '../cluster/full-cluster.ts';
-import { podRuntime } from '../scripts/host/needs.mjs';
-import { defaultName } from '../scripts/testing/cluster-folders.ts';
+import { loadImages } from '../cluster/cluster.ts';
 import { NODE_IMAGE } from '../cluster/system-images.ts';
 import { kubectlOf } from '../cluster/kubectl.ts';
 import { step } from '../scripts/host/progress.ts';
-import { makeGroup, type DemoGroup } from '../demo/group.ts';
-import { groupFolder, repository } from '../demo/folders.ts';
-import { assertNoDemo } from '../demo/resume.ts';
-import { demoScript, setUp } from '../demo/scenario.ts';
-import { openSystem } from '../demo/system.ts';
+import { repository } from '../demo/folders.ts';
 import { clusterTimeOf, PROGRAMS, type ClusterTime } from './cluster-time.ts';
 import { digits, median, milliseconds, seconds, times } from './figures.ts';
 import type { BenchReport, BenchTable } from './report.ts';
 import { bareJob, isComplete, Job, type JobObject } from './throughput/jobs.ts';
+import { fund, stageOf, USAGE, type Stage } from './throughput/stage.ts';
 import { watched, type Watched } from './watched.ts';
 
 const EPSILON = '0.02';
 const JOBS = 3;
-const SYM_PER_TASK = 10;
 const IDLE_MS = 15_000;
-/** The demo's refusals use up the budget of the campaign's own usage, so this takes another. */
-export const USAGE = 'analytics';
-
-/** The demo's system on the cluster. `submitter` is the kubeconfig of the user who asks. */
-interface Stage {
-  readonly kubeconfig: string;
-  readonly submitter: string;
-  readonly group: DemoGroup;
-  readonly stop: () => void;
-}
-/** Uses the running demo with `attach`, and otherwise sets up a new one. */
-export const stageOf = async (attach: boolean, { withSigner = false } = {}): Promise<Stage> => {
-  if ((attach ? runtimeOf(defaultName) : podRuntime()) !== 'containers')
-    throw new Error('This benchmark measures pods in containers. Run it as root, and without SCS_PODS=processes.');
-  if (!attach) {
-    await assertNoDemo();
-    const scenario = await setUp('bench', undefined, { ...demoScript, withSigner });
-    return {
-      kubeconfig: scenario.kubeconfig,
-      submitter: scenario.as.roastery,
-      group: scenario.group,
-      stop: scenario.stop,
-    };
-  }
-  const measurement =
-    decodeGenesis(readFileSync(join(groupFolder('demo'), 'genesis.bin'))).policy.enclave.measurements[0] ?? '';
-  const group = await makeGroup('demo', measurement, false);
-  return { kubeconfig: kubeconfigPath(), submitter: userKubeconfig('roastery'), group, stop: () => undefined };
-};
 
 interface Measured {
   readonly ms: number;
@@ -105,16 +68,6 @@ const ask = async (tasks: Tasks, { group, submitter }: Stage, signed: TaskObject
     '--kubeconfig',
     submitter,
   );
-};
-
-/**
- * Adds to the escrow. Each running task locks its `maxFee`, so the demo's escrow is too small for
- * many.
- */
-export const fund = async ({ kubeconfig, group }: Stage, tasks: number): Promise<void> => {
-  const { chainUrl, stop } = await openSystem(kubeconfig, group);
-  const where = ['--keys', group.keys('submitter-roastery'), '--chain-url', `${chainUrl}/v1`];
-  await group.symphony('account', 'deposit', String(SYM_PER_TASK * tasks), ...where).finally(stop);
 };
 
 interface Burst {

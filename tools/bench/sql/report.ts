@@ -7,7 +7,7 @@ import type { Task } from '@scs/protocol/resources';
 import { step } from '../../scripts/host/progress.ts';
 import { recipes } from '../../../test/sql/recipes.ts';
 import { median, seconds, times } from '../figures.ts';
-import { stageOf, USAGE } from '../latency.ts';
+import { stageOf, USAGE } from '../throughput/stage.ts';
 import type { BenchReport } from '../report.ts';
 import { watched } from '../watched.ts';
 

@@ -11,7 +11,7 @@ import { kubectlOf } from '../../cluster/kubectl.ts';
 import { DOMAIN, enterprises, prepareData, withDuckDb } from '../../demo/data.ts';
 import { importFile } from '../../demo/system.ts';
 import { median, seconds, times } from '../figures.ts';
-import { stageOf, USAGE } from '../latency.ts';
+import { stageOf, USAGE } from '../throughput/stage.ts';
 import type { BenchReport } from '../report.ts';
 import { watched, type Watched } from '../watched.ts';
 
