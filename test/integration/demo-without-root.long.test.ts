@@ -4,13 +4,14 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { killAll, markedProcesses, readProc } from '../../tools/cluster/process-table.ts';
 import { POD_MARK } from '../../tools/cluster/processes/layout.ts';
 import { repository } from '../../tools/demo/folders.ts';
+import { python3 } from '../../tools/scripts/host/interpreter.ts';
 import { run } from '../../tools/scripts/host/run.ts';
 import { followTutorials } from '../release/tutorials.ts';
 
@@ -25,11 +26,12 @@ const NETWORK_SETTINGS = /_proxy$|^PIP_|^npm_config_registry$|SSL_CERT|_CA_(CERT
 
 const home = mkdtempSync(join(tmpdir(), 'scs-newcomer-'));
 const clone = join(home, 'scs');
+const bin = join(home, 'bin');
 const outOfReach = isRoot ? [repository, homedir()] : [repository];
 const env = {
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => NETWORK_SETTINGS.test(name))),
   HOME: home,
-  PATH: process.env['PATH']!.split(':')
+  PATH: [bin, ...process.env['PATH']!.split(':')]
     .filter((folder) => !outOfReach.some((one) => folder.startsWith(one)))
     .join(':'),
 };
@@ -56,6 +58,9 @@ const signalDemo = async (signal: NodeJS.Signals): Promise<void> => {
 };
 
 beforeAll(async () => {
+  // pyenv's shims may be out of reach, and the system's own Python too old.
+  mkdirSync(bin);
+  symlinkSync(realpathSync(python3()), join(bin, 'python3'));
   await run('git', ['clone', '--quiet', '--depth=1', `file://${repository}`, clone]);
   if (isRoot) await run('chown', ['-R', `${NOBODY}:${NOBODY}`, home]);
 });
