@@ -87,6 +87,9 @@ const nameCaller = (socket: net.Socket): void => {
 const isAbandoned = (path: string): boolean =>
   existsSync(path) && !readFileSync('/proc/net/unix', 'utf8').includes(` ${path}\n`);
 
+/** DuckDB reads a Vault's imports from such a server. Its sockets are not Node's, and would find nothing on TCP. */
+const isForNativeCode = ({ host, port }: Endpoint): boolean => host === '127.0.0.1' && !Number(port);
+
 type Method<This> = (this: This, ...args: unknown[]) => This;
 
 const listen = Reflect.get(net.Server.prototype, 'listen') as Method<net.Server>;
@@ -95,6 +98,7 @@ net.Server.prototype.listen = function (this: net.Server, ...args: unknown[]): n
   flushCompileCache();
   const endpoint = endpointOf(args);
   if (endpoint.path) return listen.call(this, { ...endpoint, path: shortened(endpoint.path) }, ...callbacksOf(args));
+  if (isForNativeCode(endpoint)) return listen.apply(this, args);
   const port = Number(endpoint.port) || ephemeralPort();
   const path = join(POD_NETWORK, `${POD_ADDRESS}:${port}`);
   if (isAbandoned(path)) rmSync(path, { force: true });
