@@ -18,6 +18,9 @@ import {
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { until, type InProcessGroup } from './group.ts';
 
+/** All share one counter, so that an enterprise that starts again is never behind its Vault's journal. */
+let lastSequence = 0n;
+
 export class FakeEnterprise {
   readonly #name: string;
   readonly #vault: string;
@@ -25,7 +28,6 @@ export class FakeEnterprise {
   readonly #masters: MastersPort;
   readonly #stopping = new AbortController();
   readonly #done = new Set<string>();
-  #sequence = 1n;
   #running: Promise<void> | undefined;
   /** Its slices release nothing before this has resolved. */
   held: Promise<void> = Promise.resolve();
@@ -74,12 +76,12 @@ export class FakeEnterprise {
     const part = task.parts.find((p) => p.vault === this.#vault);
     const { uid } = task;
     if (task.state === 'resolving' && part?.state === 'asked')
-      await this.#submit(`answer ${uid}`, answerCommand(this.#group, task, this.#vault, this.#sequence++));
+      await this.#submit(`answer ${uid}`, answerCommand(this.#group, task, this.#vault, ++lastSequence));
     if (task.state !== 'dispatched') return;
     if (part?.state === 'reserved')
       await this.#submit(`ready ${uid}`, sliceReadyCommand(this.#group, task, this.#vault));
     if (part?.state === 'ready')
-      await this.#submit(`release ${uid}`, releaseCommand(this.#group, task, this.#vault, this.#sequence++));
+      await this.#submit(`release ${uid}`, releaseCommand(this.#group, task, this.#vault, ++lastSequence));
     const { address } = actorKey(this.#name);
     if (task.aggregators?.[task.aggregator ?? 0] !== address || !task.survivors) return;
     if (!task.aggregatorEnclave)
