@@ -109,7 +109,8 @@ const fill = async (store: VaultStore): Promise<void> => {
   const values = { domain: DOMAIN, subjectKey: store.keys.subjectKey };
   await store.write('import records', (sql) =>
     sql.run(`INSERT INTO accounts SELECT i + 1, md5(i::VARCHAR) || md5('-' || i) FROM range(${PEOPLE}) t(i);
-      INSERT INTO subjects SELECT 1 + i, 'customer' || (i * ${NAME_STRIDE} % ${PEOPLE}) || '@example.org' AS name, ${nameCodeSql('name')} FROM range(${PEOPLE}) t(i);
+      INSERT INTO subjects SELECT 1 + i, name, ${nameCodeSql('name')} FROM (
+        SELECT i, 'customer' || (i * ${NAME_STRIDE} % ${PEOPLE}) || '@example.org' AS name FROM range(${PEOPLE}) t(i));
       INSERT INTO producers VALUES (1, '${PRODUCER}')`),
   );
   const columns = [
