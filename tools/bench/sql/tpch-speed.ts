@@ -9,6 +9,7 @@ import { setFlagsFromString } from 'node:v8';
 import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
 import { EXECUTOR_V8_FLAGS } from '@scs/executor/internal/machine.ts';
 import { segmentFormat } from '@scs/proto';
+import { StoredPlan } from '@scs/protocol/plan';
 import { digits, LEFT_OUT, median, milliseconds, seconds, times } from '../figures.ts';
 import { importOnLastRelease, LAST_RELEASE } from '../last-release.ts';
 import * as thisRelease from '../links/one-vault.ts';
@@ -109,7 +110,8 @@ const timeQuery = async (
  */
 const checkMixedReleases = async (now: Contender, before: Contender, text: string): Promise<void> => {
   const task = before.tasks.get(text)!.at(-1)!;
-  await now.release.runSlices([task]);
+  // The last release holds a plan in its stored form.
+  await now.release.runSlices([{ ...task, plan: StoredPlan.parse(task.plan) }]);
   await before.release.runSlices([{ ...task, ranges: now.tasks.get(text)!.at(-1)!.ranges }]);
 };
 
