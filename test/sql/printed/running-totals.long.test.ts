@@ -10,7 +10,8 @@ import { formatDay, parseDay } from '@scs/protocol/sql';
 import { csv, put } from '../exports/tried.ts';
 import { seededRandom } from '../purchases.ts';
 
-const RUNS = 8;
+/** A run's totals share their noise, so they miss together. One such run must not decide the test. */
+const RUNS = 20;
 const folder = mkdtempSync(join(tmpdir(), 'running-totals-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
