@@ -184,6 +184,6 @@ if (LONG_RUN)
       return reserved.ok ? (await store.eligible(reserved.reservation)).size : reserved.code;
     };
     expect(await charged('elsewhere', OTHER, 20n)).toBe(160);
-    const atOnce = [charged('dear', DOMAIN, 10n), charged('cheap', DOMAIN, 1n), charged('cheap too', DOMAIN, 2n)];
+    const atOnce = [charged('large', DOMAIN, 10n), charged('small', DOMAIN, 1n), charged('small too', DOMAIN, 2n)];
     expect(await Promise.all(atOnce)).toEqual(['BudgetExhausted', 320, 320]);
   });
