@@ -424,6 +424,12 @@ spec:
                         items:
                           type: string
                           maxLength: 201
+                      imports:
+                        description: Rises with its first import of records after each Task.
+                        type: integer
+                        minimum: 0
+                        maximum: 9007199254740991
+                        format: int64
                       rules:
                         description: Submitters that have a rule here.
                         maxItems: 32

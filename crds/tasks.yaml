@@ -1266,7 +1266,7 @@ spec:
                   properties:
                     budget:
                       description: The share of your privacy budget that spec.sql spends, such as 5%. By default it spends enough for an error
-                        of 5 %, and at most 10 % of your budget.
+                        of 5 to 8 %, and at most 10 % of your budget.
                       x-kubernetes-int-or-string: true
                       minimum: -9007199254740991
                       maximum: 9007199254740991
@@ -1293,7 +1293,8 @@ spec:
                       allOf:
                         - pattern: "[1-9]"
                     minimumResultCardinality:
-                      description: Cells whose noisy count is below are suppressed. With spec.sql, the default is the policy's minimum.
+                      description: Cells whose noisy count is below are suppressed, unless a noisy sum shows that many people. With spec.sql,
+                        the default is the policy's minimum.
                       type: integer
                       minimum: 1
                       maximum: 1000000
@@ -1306,8 +1307,7 @@ spec:
                   type: object
                   properties:
                     quorum:
-                      description: 'Fewest Vaults that must deliver: a number, or "all" for all that can. The default is all. It is 2 if the
-                        spec states each of class, usage, maxFee, epsilon and minimumResultCardinality.'
+                      description: 'Fewest Vaults that must deliver: a number, or "all" for all that can. The default is all.'
                       x-kubernetes-int-or-string: true
                       minimum: 1
                       maximum: 1000
@@ -1602,6 +1602,13 @@ spec:
                       type: string
                       maxLength: 40
                       format: date-time
+                    laterImports:
+                      description: Whether the Vaults have imported records since that answer, as of the last check.
+                      type: string
+                      enum:
+                        - None
+                        - Some
+                        - Unknown
                     nextRunAt:
                       description: When the schedule asks next, or a failed step is tried again. A past time is that of a due run that waits.
                       type: string
@@ -1800,7 +1807,7 @@ spec:
                     - total
                     - missing
                 suppression:
-                  description: Cells whose noisy count is below the product of both are suppressed (S5, B1).
+                  description: Cells whose noisy count is below the product of both are suppressed, unless a sum is clear (S5, B1).
                   type: object
                   properties:
                     minimumResultCardinality:

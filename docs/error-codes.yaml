@@ -459,10 +459,10 @@ topics:
           Fewer Vaults can deliver than `spec.coordination.quorum` asks. The message says why: a Vault refused, did not
           answer in time, released nothing in time, or was removed by its enterprise.
         fix: |-
-          Lower the quorum, or look at the Vaults' conditions. With `quorum: all`, one Vault that is away is enough. A
-          [choice of Vaults](reference/tasks.md#which-vaults-answer) must hold at least the quorum, which is 2 if the
-          manifest has none. [A join](guides/joins.md#which-vaults-take-part) needs all its Vaults, so wait, or choose
-          the others with `vaults =>` in FROM.
+          Lower the quorum, or look at the Vaults' conditions. With the default, `quorum: all`, one Vault that is away is
+          enough. A [choice of Vaults](reference/tasks.md#which-vaults-answer) must hold at least the quorum.
+          [A join](guides/joins.md#which-vaults-take-part) needs all its Vaults, so wait, or choose the others with
+          `vaults =>` in FROM.
       ChoiceFitsNoVault:
         cause: |-
           The plugin found no Vault with a name or a label of the choice, or none with all of them. Nothing was paid.

@@ -416,13 +416,18 @@ S4:
 S5:
   says: >-
     A result leaves out each cell whose noisy count is too small: below the larger of the task's and
-    the policy's minimum, times the number of Vaults that may hold one person. A task whose cells
+    the policy's minimum, times the number of Vaults that may hold one person. From protocol
+    version 11 on, a SQL report also shows a cell if one of its noisy sums exceeds both that threshold
+    times the sum's bound and three deviations of its noise. Fewer people can't reach such a sum without
+    the noise. A percentile's bins and a search for keys show no cell in this way. A task whose cells
     are suppressed pays and spends like any other.
   code:
     - protocol/src/rules/spec-query/query-plan.ts#resolveQuery
     - enclave-sidecar/src/combine.ts#isSuppressed
+    - protocol/src/plan/suppression.ts#shownReportNumbers
     - protocol/src/sql/mechanism.ts#suppressCells
   test:
+    - protocol/src/plan/suppression.test.ts
     - protocol/src/rules/spec-query/query-plan.test.ts
     - enclave-sidecar/src/combine.test.ts
     - protocol/src/sql/mechanism.test.ts

@@ -57,6 +57,7 @@ const saveNewResult = async (): Promise<void> => {
     sql: '-- Households\nSELECT count(DISTINCT subject) AS households, count(*) / 4.0 AS quarter FROM purchase',
     privacy: { epsilon: '0.5', minimumResultCardinality: 10 },
     maxFee: '20',
+    coordination: { quorum: 2 },
   };
   writeFileSync(
     at('task.json'),

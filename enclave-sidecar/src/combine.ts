@@ -8,24 +8,20 @@ import {
   cellsPerSubjectOf,
   computeOf,
   hasThreshold,
+  isReport,
+  minShownCount,
   outputParts,
-  reportLayoutOf,
+  shownReportNumbers,
   vectorOf,
+  type NoiseShares,
   type OutputPart,
   type Plan,
   type PlanVector,
 } from '@scs/protocol/plan';
 import { quantileOfHistogram } from '@scs/protocol/privacy';
-import { suppressCells } from '@scs/protocol/sql';
 import type { SliceOutput, TaskResult } from '@scs/protocol/task';
 
-/**
- * The least noisy count that a result may show. Up to `overlapBound` Vaults may count the same
- * subject, so the plan's minimum is multiplied by that bound (B1). Suppression tests the noisy sum,
- * so it reveals no more than that sum would (S5).
- */
-export const minShownCount = ({ minimumResultCardinality, overlapBound }: Plan): bigint =>
-  BigInt(minimumResultCardinality) * BigInt(overlapBound);
+/** Suppression tests the noisy sum, so it reveals no more than that sum would (S5). */
 export const isSuppressed = (noisyCount: bigint, plan: Plan): boolean => noisyCount < minShownCount(plan);
 
 /** Adds lists of one length, element by element. There must be at least one. */
@@ -88,12 +84,22 @@ const resultCells = (plan: Plan, sums: readonly bigint[]): TaskResult['cells'] =
   });
 };
 
-/** Builds the result from `sums`, the added outputs of `vaults` Vaults. */
-export const combine = (envelope: string, plan: Plan, sums: readonly bigint[], vaults: number): TaskResult => {
-  const terms = { vaults, epsilon: plan.epsilon, cellsPerSubject: cellsPerSubjectOf(plan) };
-  const report = reportLayoutOf(plan);
-  if (report) {
-    const numbers = suppressCells(report, sums, minShownCount(plan));
+/** Builds the result from `sums`, the added outputs of `vaults` Vaults, which may have shared their noise. */
+export const combine = (
+  envelope: string,
+  plan: Plan,
+  sums: readonly bigint[],
+  vaults: number,
+  noiseShares?: NoiseShares,
+): TaskResult => {
+  const terms = {
+    vaults,
+    epsilon: plan.epsilon,
+    cellsPerSubject: cellsPerSubjectOf(plan),
+    ...(noiseShares && { noiseShares }),
+  };
+  if (isReport(plan)) {
+    const numbers = shownReportNumbers(plan, sums, terms);
     return { envelope, cells: cellLabels(plan).map((label) => ({ label })), ...terms, numbers };
   }
   const vector = vectorOf(plan);

@@ -1,4 +1,4 @@
-export { addNumbers, combine, minShownCount } from './combine.ts';
+export { addNumbers, combine } from './combine.ts';
 export { joinInProcess } from './join/in-process.ts';
 export { joinPlanOf } from './join/side.ts';
 export { noisedOutput, withBestPart } from './slice/output.ts';

@@ -111,10 +111,7 @@ export const outcomeOf = async (
   const vaults = payloads.length;
   const sums = roundedSums(plan, unroundedSums);
   const noiseShares = noiseSharesOf(plan, survivors);
-  const resultOf = (numbers: readonly bigint[]): TaskResult => ({
-    ...combine(envelope, plan, numbers, vaults),
-    ...(noiseShares && { noiseShares }),
-  });
+  const resultOf = (numbers: readonly bigint[]): TaskResult => combine(envelope, plan, numbers, vaults, noiseShares);
   if (quantileRanges) return { result: withQuantileRanges(resultOf(sums), plan, sums) };
   if (!round || !training || !vector) return { result: resultOf(sums) };
 

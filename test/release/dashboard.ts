@@ -83,7 +83,7 @@ export const tryDashboard = async (pictures: string): Promise<void> => {
   ]);
   const shown = async (): Promise<string> => system.command(['describe', 'purchase']);
   await until('the Vaults are shown', async () => (await shown()).split('/shoppers').length > VAULTS, 60_000);
-  const server = ending.use(await servePlugin(system, '--cap', '50', '--hide-noise'));
+  const server = ending.use(await servePlugin(system, '--cap', '50'));
   const page = await ending
     .use(await openBrowser())
     .newPage({ baseURL, locale: 'en-US', viewport: { width: 1500, height: 900 } });

@@ -92,7 +92,7 @@ test.each<[first: Partial<Period>, second: Partial<Period>, tasks: number]>([
   [{}, { budget: 20 }, 2],
   [{ select: 'stddev(spend)' }, { select: 'stddev(spend)' }, 2],
   // So few people leave the interval wide.
-  [{ copies: 25 }, { copies: 25 }, 2],
+  [{ copies: 25, budget: 1 }, { copies: 25, budget: 1 }, 2],
 ])('after %j, the question %j takes %i Tasks', async (first, second, tasks) => {
   const answer = anAnalyst();
   await answer({ week: 0, ...first });

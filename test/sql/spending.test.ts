@@ -95,17 +95,16 @@ describe('by default', () => {
     },
   );
 
-  test("last month's answer foretells this month's, and makes it cheaper", async () => {
+  test("last month's answer foretells this month's price", async () => {
     const analyst = anAnalyst('many');
     const february = between('2017-02-01', '2017-02-28');
     expect((await analyst.explain(february)).budget.likelyRho).toBeUndefined();
-    const first = await analyst.ask(between('2017-01-01', '2017-01-31'));
+    await analyst.ask(between('2017-01-01', '2017-01-31'));
     const { budget, statements, text } = await analyst.explain(february, { fresh: true });
     const { rho } = await analyst.ask(february, { fresh: true });
-    expect(rho).toBeLessThan(first.rho);
     expect(Math.abs(Math.log2(rho / budget.likelyRho!))).toBeLessThan(1);
     expect(statements[0]!.columns[0]!.sums[0]!.percent).toBeLessThanOrEqual(5);
-    expect(text).toMatch(/^budget +at most 1% .*\ntarget error +5% .* will take about 0\.\d+%$/m);
+    expect(text).toMatch(/^budget +at most 1% .*\ntarget error +5 to 8% .* will take about 0\.\d+%$/m);
     expect((await analyst.explain(between('2017-02-01', '2017-06-30'))).budget.likelyRho).toBeUndefined();
   });
 
@@ -163,10 +162,10 @@ describe('an accuracy in percent', () => {
 });
 
 describe('with a number of questions', () => {
-  test('one takes at most four even shares, and stays free whatever is left', async () => {
+  test('one takes at most two even shares, and stays free whatever is left', async () => {
     const analyst = anAnalyst('many');
     const { rho, error } = await analyst.ask(BY_BRAND, { questions: 1000 });
-    expect(rho).toBeLessThanOrEqual((4 * EPOCH) / 1000);
+    expect(rho).toBeLessThanOrEqual((2 * EPOCH) / 1000);
     expect(error).toBeLessThan(0.07);
     for (const spent of [0, EPOCH]) {
       analyst.submitter.spent = spent;
@@ -176,7 +175,7 @@ describe('with a number of questions', () => {
 
   test('the size bands refuse a hopeless one for free', async () => {
     const analyst = anAnalyst('few');
-    await expect(analyst.ask(FINE, { questions: 1000 })).rejects.toThrow(/at best .* too few people/);
+    await expect(analyst.ask(FINE, { questions: 1000 })).rejects.toThrow(/mostly noise .* too few people/);
     expect((await analyst.explain(FINE, { questions: 1000 })).warnings).toEqual([expect.stringContaining('too few')]);
     expect(analyst.submitter.spent).toBe(0);
   });
@@ -193,9 +192,9 @@ describe('with a number of questions', () => {
     expect(analyst.submitter.tasks).toHaveLength(2);
   });
 
-  test('the least charge counts under the cap', async () => {
+  test('more questions than the least charge allows are refused', async () => {
     const analyst = anAnalyst('many', 1000n);
-    expect((await analyst.explain(BY_BRAND, { questions: 1000 })).budget.rho).toBeLessThanOrEqual((4 * EPOCH) / 1000);
+    expect((await analyst.explain(BY_BRAND, { questions: 400 })).budget.rho).toBeLessThanOrEqual((4 * EPOCH) / 400);
     await expect(analyst.ask(BY_BRAND, { questions: 2000 })).rejects.toThrow('The policy charges this at least 0.4%');
   });
 

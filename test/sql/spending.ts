@@ -35,6 +35,8 @@ export const multiplied = (snapshot: LocalSnapshot, times: number): Records => (
 export class Submitter {
   /** The rho that was charged in this epoch. */
   spent = 0;
+  /** The first day of a period, on which no budget would lapse yet. */
+  now = new Date(0);
   /** Newest first. */
   readonly tasks: StoredTask[] = [];
   readonly #policy: Policy;
@@ -67,6 +69,6 @@ export class Submitter {
         return release;
       },
     };
-    return { ...(await quoteOf(report, options, quoteContext, new Date(0), runner)), runner };
+    return { ...(await quoteOf(report, options, quoteContext, this.now, runner)), runner };
   }
 }

@@ -24,10 +24,6 @@ spec:
   variables:
     - name: spec
       expression: dyn(object.spec)
-    - name: isLongForm
-      expression: >-
-        ['class', 'usage', 'maxFee', 'privacy'].all(field, field in variables.spec) &&
-        ['epsilon', 'minimumResultCardinality'].all(field, field in variables.spec.privacy)
     - name: quorum
       expression: variables.spec.?coordination.?quorum.orValue(0)
     - name: lastApplied
@@ -38,7 +34,7 @@ spec:
         variables.lastApplied != '' ? variables.lastApplied.contains('"quorum":') :
         dyn(object.metadata).?managedFields.orValue([]).exists(entry, entry.?fieldsV1[?'f:spec'][?'f:coordination'][?'f:quorum'].hasValue())
   validations:
-    - expression: "variables.quorum == 0 ? !variables.isLongForm : variables.quorum != 2 || variables.isQuorumWritten"
+    - expression: "variables.quorum != 2 || variables.isQuorumWritten"
       message: this Task's quorum is left at 2, so its answer may lack Vaults. Set spec.coordination.quorum to all, or to 2 to accept that. A join across Vaults waits for all of them anyway, and needs no change.
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -38,7 +38,7 @@ export const TASK_OPTIONS = {
 export const QUESTIONS_OPTION = {
   questions: {
     value: 'N',
-    help: 'how many questions the budget that is left must serve; each spends at most 4/N of it',
+    help: 'how many questions the budget that is left must serve; sets the limit of each to 2/N of it',
   },
 } satisfies Options;
 export const MANIFEST_ACCURACY_OPTIONS = {

@@ -134,7 +134,11 @@ export class ResultsFolder {
    * Writes a finished study's proofs and files. The proofs of replaced steps stay, because nothing
    * could bring them back.
    */
-  async write({ result, record, proofs }: FinishedStudy, keys: string, oldKeys?: readonly string[]): Promise<void> {
+  async write(
+    { result, record, proofs }: Omit<FinishedStudy, 'laterImports'>,
+    keys: string,
+    oldKeys?: readonly string[],
+  ): Promise<void> {
     await withWriteError(this.#path, mkdir(join(this.#path, TASKS), { recursive: true }));
     for (const [task, proof] of proofs) {
       const keyFolder = await folderFor(proof.task, { keys, oldKeys });

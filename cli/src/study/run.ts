@@ -121,6 +121,7 @@ const askGroup = async (invocation: StudyInvocation, request: Request): Promise<
   };
   const finished = await new GroupStudy(file, invocation, { ...options, onQuote }).run();
   await folder.write(finished, keysOf(invocation), oldKeys);
+  for (const { text } of finished.laterImports) invocation.err(text);
   return { result: finished.result, report: folder.report };
 };
 

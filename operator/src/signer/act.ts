@@ -32,6 +32,7 @@ const writeAnswer = async (
     isFinal: verified.isFinal,
     critical: [...new Set(warnings.filter(({ severity }) => severity === 'critical').map(({ code }) => code))],
     checkedBy: PLANNER_VERSION,
+    imports: verified.imports,
     status: answerFields(source, verified),
   };
   if (!sameJson(step.answer, answer)) await records.save(withStep(record, { ...step, answer }), record);

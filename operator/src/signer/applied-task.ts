@@ -4,7 +4,7 @@ import { parseWithSchema, ScsError } from '@scs/client/core';
 import { canonicalSpec, questionId } from '@scs/client/submit';
 import type { Task } from '@scs/protocol/resources';
 import { isRecord } from '../kube/errors.ts';
-import { formerlyHashed } from './legacy/former-ids.ts';
+import { formerlyHashed, withFormerQuorum } from './legacy/former-ids.ts';
 
 /** The client checks the spec when it plans it. */
 export type AppliedTask = Omit<Task, 'spec'> & { readonly spec: Readonly<Record<string, unknown>> };
@@ -28,17 +28,19 @@ const withoutTiming = ({ spec }: AppliedTask): AppliedTask['spec'] => ({
   ...(spec['schedule'] !== undefined && { ttlSecondsAfterFinished: undefined }),
 });
 
-/** The id leaves out all that changes no answer. `maxFee` goes last, because it may decide the default quorum. */
+/** The id leaves out all that changes no answer. */
 export const idOf = (task: AppliedTask): string =>
   hashOf(task, { ...canonicalSpec(withoutTiming(task)), sql: textOf(task.spec['sql'])?.trim(), maxFee: undefined });
 
 /** Returns a test for the records of the Task's question. */
 export const recognizerOf = (task: AppliedTask): ((record: Identity) => boolean) => {
-  const id = idOf(task);
+  // A record of release 10 has the second. Without it, the upgrade would pay for the question again.
+  const ids = [idOf(task), idOf({ ...task, spec: withFormerQuorum(task.spec) })];
   const hasFormerId = (record: Identity): boolean =>
     formerlyHashed(withoutTiming(task), record.maxFee).some((spec) => hashOf(task, spec) === record.id);
   return (record) =>
-    record.name === task.metadata.name && ((record.meaning ?? record.id) === id || hasFormerId(record));
+    record.name === task.metadata.name &&
+    (ids.some((id) => id === record.id || id === record.meaning) || hasFormerId(record));
 };
 
 export const timingOf = ({ spec }: AppliedTask): { schedule: string | undefined; timeZone: string | undefined } => ({

@@ -83,6 +83,13 @@ const RecordedAnswer = z.object({
   critical: z.array(z.string()),
   /** The planner of the release that last checked it for known faults. */
   checkedBy: z.int().optional(),
+  /** Its Vaults' import counts, and the Domains that show the present ones. Absent in the records of release 10. */
+  imports: z
+    .object({
+      domains: z.array(z.string()),
+      importCounts: z.array(z.object({ vault: z.string(), imports: z.int().optional() })),
+    })
+    .optional(),
   status: TaskStatus,
 });
 

@@ -9,6 +9,7 @@ import { rfc3339 } from '../kube/conditions.ts';
 import { cutUtf8 } from '../kube/text.ts';
 import { ASK_AGAIN, idOf, timingOf, type AppliedTask, type WrittenCost } from './applied-task.ts';
 import type { Observed, Sighting } from './gather.ts';
+import type { LaterImports } from './later-imports.ts';
 import type { VerifiedAnswer } from './masters/masters.ts';
 import { PHASES, type Conditions, type Progress } from './progress.ts';
 import { isRecordOf, type Step } from './records.ts';
@@ -83,6 +84,7 @@ export interface Account extends Pick<TaskStatus, 'fee' | 'budget' | 'share'> {
   readonly question: string;
   /** The time of the answer in the Secret. */
   readonly askedAtMs?: number | undefined;
+  readonly laterImports?: LaterImports | undefined;
   readonly nextRunMs?: number | undefined;
 }
 
@@ -103,13 +105,15 @@ const shownAccount = (task: AppliedTask): Account => {
   const question = idOf(task);
   const { fee, budget, share, signer } = task.status ?? {};
   if (signer?.question !== question) return { question };
-  return { question, fee, budget, share, askedAtMs: timeOf(signer.askedAt), nextRunMs: timeOf(signer.nextRunAt) };
+  const { askedAt, laterImports, nextRunAt } = signer;
+  return { question, fee, budget, share, askedAtMs: timeOf(askedAt), laterImports, nextRunMs: timeOf(nextRunAt) };
 };
 
 /** A schedule needs no edit to go on, and an edit would pay for its period again. */
-const messageOf = ({ message }: Progress, { nextRunMs, share }: Account): string => {
+const messageOf = ({ phase, message }: Progress, { nextRunMs, share, laterImports }: Account): string => {
   const again = nextRunMs === undefined ? ASK_AGAIN : `The schedule asks again at ${rfc3339(nextRunMs)}.`;
-  return [message.replace(ASK_AGAIN, again), share?.warning].filter(Boolean).join(' ');
+  const outdated = phase === 'Ready' && laterImports === 'Some' && `Vaults have imported records since. ${again}`;
+  return [message.replace(ASK_AGAIN, again), outdated, share?.warning].filter(Boolean).join(' ');
 };
 
 /** Builds one condition for each phase. An unchanged one keeps its time of transition. */
@@ -151,6 +155,7 @@ export const statusOf = (
     question,
     secret: phase === 'Ready' ? answerName(name) : undefined,
     askedAt: askedAtMs === undefined ? undefined : rfc3339(askedAtMs),
+    laterImports: known.laterImports,
     nextRunAt: nextRunMs === undefined ? undefined : rfc3339(nextRunMs),
   };
   const conditions = conditionsOf(task, { phase, reason, message }, nowMs);

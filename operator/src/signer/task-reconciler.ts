@@ -10,6 +10,7 @@ import { isShownReady, type AppliedTask } from './applied-task.ts';
 import type { SignerContext } from './context.ts';
 import { decideDeleted, decideRecord, decideRun, decideSecret, type SecretAction } from './decide.ts';
 import { gather, gatherDeleted, recordAmong, type Observed } from './gather.ts';
+import { laterImportsOf } from './later-imports.ts';
 import { PLANNING, progressOfError, type Progress } from './progress.ts';
 import { deleteSteps, prune } from './pruning.ts';
 import { decideRequeue } from './requeue.ts';
@@ -88,7 +89,9 @@ const reconcileQuestion = async (context: SignerContext, task: AppliedTask): Pro
   }
   context.signal.throwIfAborted();
   if (!observed) return { progress };
-  const account = accountOf(observed, context.clock.now());
+  const known = accountOf(observed, context.clock.now());
+  const delivered = known.askedAtMs === undefined ? undefined : observed.good;
+  const account = { ...known, laterImports: delivered && (await laterImportsOf(context.masters, delivered.step)) };
   if (account.nextRunMs === undefined) return { progress, account };
   const share = await shareStatus(context, task, observed.record!, progress.reason === 'ScheduleLimitReached');
   return { progress, account: { ...account, share } };

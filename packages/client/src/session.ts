@@ -31,6 +31,7 @@ import { askLookalike, quoteLookalike } from './fit/joined/ask.ts';
 import { planLookalike } from './fit/joined/plan.ts';
 import { withCatalogueHint } from './governance/in-force.ts';
 import type { FitQuote, TrainingQuote } from './fit/quote.ts';
+import { withPresentImports } from './sql/later-imports.ts';
 import { fitOfProof } from './fit/task-fit.ts';
 import { connect, taskName, type KubeAccess } from './kube/client.ts';
 import { pinned } from './kube/pinned.ts';
@@ -47,6 +48,8 @@ import { readSavedResult } from './result/saved-result.ts';
 import { RulesCache, type Rules, type RulesReader } from './session-rules.ts';
 import { keysIfGiven, keysOf, requireKeys, withTexts, type Settings } from './settings.ts';
 import { ask, findBounds } from './sql/asking/ask.ts';
+import type { QuoteRequest } from './sql/asking/budget-request.ts';
+import { hasGrownLimit } from './sql/asking/preparation.ts';
 import type { PostProcessor } from './sql/asking/post-processor.ts';
 import { spendingAt, spendingOn, Tally, type Cap, type Spent } from './sql/asking/budget/cap.ts';
 import { clusterRunner, OpenedResults, type Connection } from './sql/asking/cluster-runner.ts';
@@ -257,7 +260,12 @@ export class Session {
       kube && keys !== undefined
         ? clusterRunner({ ...this.#connection(rules, kube, options), onCreate }, quoteContext, options.name)
         : undefined;
-    return { quote: this.#underCap(await quoteOf(report, options, quoteContext, now, runner)), runner, created };
+    const quoteWith = async (request: QuoteRequest): Promise<ReportQuote> =>
+      this.#underCap(await quoteOf(report, request, quoteContext, now, runner));
+    const quote = await quoteWith(options);
+    // A limit that has grown must not refuse a question that fits under the cap without it.
+    const isOverCap = quote.obstacle?.code === 'CapReached' && hasGrownLimit(quote.preparation);
+    return { quote: isOverCap ? await quoteWith({ ...options, keepsLimit: true }) : quote, runner, created };
   }
 
   /** Pays nothing. Undefined unless the answer to every statement is stored. */
@@ -362,7 +370,8 @@ export class Session {
   async openFit(task: TaskReference, scope: Scope = {}): Promise<FitAnswer> {
     const settings = this.#settingsIn(scope);
     const proof = await this.#readProof(task, settings);
-    return fitOfProof(proof, await openStored(proof, settings));
+    const answer = fitOfProof(proof, await openStored(proof, settings));
+    return typeof task === 'string' ? withPresentImports(answer, settings) : answer;
   }
 
   async #readProof(task: TaskReference, settings: Settings): Promise<TaskProof> {
@@ -373,6 +382,11 @@ export class Session {
 
   /** Waits for a Task whose result is a table, and opens that. */
   async open(task: TaskReference, scope: Scope = {}): Promise<PrintableAnswer> {
+    const answer = await this.#openTable(task, scope);
+    return typeof task === 'string' ? withPresentImports(answer, this.#settingsIn(scope)) : answer;
+  }
+
+  async #openTable(task: TaskReference, scope: Scope): Promise<PrintableAnswer> {
     const settings = this.#settingsIn(scope);
     const keys = keysOf(settings);
     const kube = connect(settings);

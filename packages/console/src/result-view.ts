@@ -9,6 +9,7 @@ import { tryFindGenesis } from '@scs/client/cluster';
 import { openProof } from '@scs/client/tasks';
 import {
   cardOfResult,
+  modelImportNotes,
   readResult,
   resultFileOf,
   factRows,
@@ -66,7 +67,7 @@ export const resultFile = async (
 ): Promise<Buffer> => {
   await ownSpec(sources, named);
   const { settings } = sources;
-  const options = { format, keys: keysOf(settings), findGenesis: () => tryFindGenesis(settings) };
+  const options = { format, keys: keysOf(settings), findGenesis: () => tryFindGenesis(settings), cluster: settings };
   return resultFileOf(await readResult(await proofOf(sources, named), options), options, settings.now()).content;
 };
 
@@ -75,7 +76,9 @@ const openModelView = async (sources: ConsoleSources, named: TaskName): Promise<
   const { result } = await openProof(proof, keysOf(sources.settings));
   const card = cardOfResult(proof, result);
   const warning = coverageWarning(card.coverage);
-  return { warnings: warning === undefined ? [] : [warning], series: modelSeries(card), card: cardView(card) };
+  const outdated = (await modelImportNotes(proof, sources.settings)).filter(({ severity }) => severity !== 'info');
+  const warnings = [warning ?? [], outdated.map(({ text }) => text)].flat();
+  return { warnings, series: modelSeries(card), card: cardView(card) };
 };
 
 const FOUND_BOUNDS = 'This task only found the bounds or keys for a question in SQL. Another task has the answer.';

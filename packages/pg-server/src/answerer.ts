@@ -153,8 +153,7 @@ export class Answerer {
   }
 
   async ask(asking: Asking): Promise<Row[]> {
-    const { question, settings, signal, notify } = asking;
-    const display = { ends: question.ends, hidesNoise: settings['scs.hide_noise'] === 'on' };
+    const { question, signal, notify } = asking;
     let isPaid = false;
     let quoteWarnings: Notice[] = [];
     const answer = await this.#withSession(asking, (options) =>
@@ -175,11 +174,11 @@ export class Answerer {
     );
     const said = [...question.notices, ...quoteWarnings];
     const isNew = ({ message }: Notice): boolean => said.every((one) => one.message !== message);
-    const notices = this.#noticesOf(answerIn('serve', answer), display).filter(isNew);
+    const notices = this.#noticesOf(answerIn('serve', answer), question).filter(isNew);
     for (const one of notices) notify(one);
     this.#logNotices(question, answer, [...said, ...notices], isPaid);
     if (isPaid) this.#logSpending();
-    return rowsOf(answer.statements[0]!.result, display);
+    return rowsOf(answer.statements[0]!.result, question);
   }
 
   #noticesOf(answer: PrintableAnswer, display: Display): Notice[] {
@@ -195,12 +194,12 @@ export class Answerer {
 
   /**
    * Repeats the notices on the server's terminal, because pandas and dashboards don't show them.
-   * The notices of a stored answer are logged the first time only. They can't be skipped, because a
+   * The notices of a stored answer are logged again only if its warnings change. They can't be skipped, because a
    * client that timed out while paying gets its answer as a stored one.
    */
   #logNotices(question: ServedReport, answer: ReportAnswer, notices: readonly Notice[], isPaid: boolean): void {
     const tasks = answer.statements[0]!.answers.map(({ release }) => release.task);
-    const key = JSON.stringify([question.report.source.text, question.notices, tasks]);
+    const key = JSON.stringify([question.report.source.text, question.notices, tasks, textsOf(answer.warnings)]);
     const isNew = !this.#logged.get(key);
     this.#logged.set(key, true);
     if (!isPaid && !isNew) return;

@@ -12,7 +12,7 @@ test('noise_only(), faint() and the notice are about single numbers', () => {
     scaledDown: undefined,
     clipped: undefined,
   };
-  expect(rowsOf(result, { ends: ['noise_only'], hidesNoise: false })).toEqual([['f'], ['t']]);
-  expect(rowsOf(result, { ends: ['faint'], hidesNoise: false })).toEqual([['t'], ['f']]);
-  expect(errorNotes(result, { ends: [], hidesNoise: false }).join()).toMatch(/biased in 1 of 2 rows.* faint\(\) marks/);
+  expect(rowsOf(result, { ends: ['noise_only'] })).toEqual([['f'], ['t']]);
+  expect(rowsOf(result, { ends: ['faint'] })).toEqual([['t'], ['f']]);
+  expect(errorNotes(result, { ends: [] }).join()).toMatch(/biased in 1 of 2 rows.* faint\(\) marks/);
 });

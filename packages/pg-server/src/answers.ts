@@ -48,12 +48,10 @@ export const priceNote = ({ cost, quoteContext }: ReportQuote): string => {
   return `Asking ${quoteContext.vaults.length} Vaults for at most ${fee}${share}.`;
 };
 
-/** How a connection wants a question's numbers. */
+/** How a question wants its numbers. */
 export interface Display {
   /** For each column, what it shows in place of its value, as `low(x)` shows an interval's end. */
   readonly ends: ServedReport['ends'];
-  /** Whether a number that is mostly noise becomes NULL. The ends of its interval stay. */
-  readonly hidesNoise: boolean;
 }
 
 /** The distance from a value to the farther end of its confidence interval. */
@@ -75,16 +73,15 @@ const biasSentence = (column: ResultColumn, values: readonly ResultValue[]): str
   return `It may be biased in ${biasedRows} of ${values.length} rows, which noise_only() marks.`;
 };
 
-const allNoiseSentence = (values: readonly ResultValue[], hidesNoise: boolean): string | undefined => {
+const allNoiseSentence = (values: readonly ResultValue[]): string | undefined => {
   const noisyRows = values.filter(isMarked).length;
   if (noisyRows === 0) return undefined;
-  const hiding = hidesNoise ? 'and is NULL there' : 'which scs.hide_noise = on would make NULL';
   const faint = values.some(({ isFaint }) => isFaint) ? ' faint() marks the groups that may be empty.' : '';
-  return `In ${noisyRows} of ${values.length} rows it may be all noise, ${hiding}.${faint}`;
+  return `In ${noisyRows} of ${values.length} rows it may be all noise, and is NULL there.${faint}`;
 };
 
 /** One note for each noised column that shows its value. */
-export const errorNotes = ({ columns, rows }: StatementResult, { ends, hidesNoise }: Display): string[] =>
+export const errorNotes = ({ columns, rows }: StatementResult, { ends }: Display): string[] =>
   columns.flatMap((column, i) => {
     if (ends[i]) return [];
     const values = rows.map((row) => row[i]!);
@@ -92,7 +89,7 @@ export const errorNotes = ({ columns, rows }: StatementResult, { ends, hidesNois
     const sentences = [
       errorSentence(column, values),
       biasSentence(column, values),
-      allNoiseSentence(values, hidesNoise),
+      allNoiseSentence(values),
       'low() and high() select the ends of the interval.',
     ];
     return [sentences.filter((sentence) => sentence !== undefined).join(' ')];
@@ -100,9 +97,11 @@ export const errorNotes = ({ columns, rows }: StatementResult, { ends, hidesNois
 
 /**
  * Formats a number, or one end of its interval. As in CSV, digits that are all noise are dropped,
- * and an open end is NULL.
+ * and an open end is NULL. So is a number that is mostly noise, because a dashboard shows no warning.
  */
-const cellOf = ({ text, interval }: ResultValue, isWhole: boolean, end: 'low' | 'high' | undefined): string | null => {
+const cellOf = (value: ResultValue, isWhole: boolean, end: 'low' | 'high' | undefined): string | null => {
+  const { text, interval } = value;
+  if (!end && isMarked(value)) return null;
   if (text === null || !interval || (isWhole && !end)) return text;
   const figures = figuresOf(text, interval);
   const number = figures[end ?? 'value'];
@@ -115,7 +114,7 @@ const cellOf = ({ text, interval }: ResultValue, isWhole: boolean, end: 'low' | 
  */
 const CLIPPED_ENDS = { clipped: undefined, clipped_low: 'low', clipped_high: 'high' } as const;
 
-export const rowsOf = ({ columns, rows }: StatementResult, { ends, hidesNoise }: Display): Row[] =>
+export const rowsOf = ({ columns, rows }: StatementResult, { ends }: Display): Row[] =>
   rows.map((row) =>
     row.map((value, i) => {
       const column = columns[i]!;
@@ -128,7 +127,6 @@ export const rowsOf = ({ columns, rows }: StatementResult, { ends, hidesNoise }:
         const clipped = column.bounds ? value.clipped : value;
         return clipped ? cellOf(clipped, false, CLIPPED_ENDS[end]) : null;
       }
-      if (hidesNoise && !end && isMarked(value)) return null;
       return cellOf(value, WHOLE_TYPES.has(column.type), end);
     }),
   );

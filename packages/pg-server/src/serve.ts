@@ -26,7 +26,6 @@ export interface ServeOptions {
   readonly caps: Caps;
   /** Without it, the server makes a new password. */
   readonly passwordFile: string | undefined;
-  readonly hidesNoise: boolean;
   /** Gives the value of the setting `scs.NAME` with which a connection starts. */
   readonly defaultOf: (name: (typeof QUESTION_OPTIONS)[number]) => string | undefined;
   readonly onListening: (connectionString: string) => void;
@@ -47,7 +46,6 @@ export const runServer = async (clientSettings: Settings, options: ServeOptions)
   const { policy } = await session.rules();
   const settings = { ...DEFAULT_SETTINGS };
   for (const name of QUESTION_OPTIONS) settings[`scs.${name}`] = options.defaultOf(name) ?? '';
-  if (options.hidesNoise) settings['scs.hide_noise'] = 'on';
   // An empty call waits until the first engine has started.
   await engines.call(signal, 'split', '').catch((error: unknown) => {
     throw signal.aborted ? new ScsError('Interrupted', 'Interrupted.') : error;

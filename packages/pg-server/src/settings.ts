@@ -13,14 +13,13 @@ export const QUESTION_OPTIONS = [
   'minimum',
   'usage',
 ] as const;
-const SWITCHES = ['scs.fresh', 'scs.adapt', 'scs.hide_noise'];
+const SWITCHES = ['scs.fresh', 'scs.adapt'];
 const OWN_NAMES = [...QUESTION_OPTIONS.map((name) => `scs.${name}`), ...SWITCHES];
 
 export const DEFAULT_SETTINGS: Settings = {
   ...Object.fromEntries(QUESTION_OPTIONS.map((name) => [`scs.${name}`, ''])),
   'scs.fresh': 'off',
   'scs.adapt': 'on',
-  'scs.hide_noise': 'off',
   client_encoding: 'UTF8',
 };
 

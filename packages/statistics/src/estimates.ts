@@ -24,6 +24,11 @@ export interface Estimate extends Partial<TrialFacts> {
   readonly value: number;
   readonly low: number;
   readonly high: number;
+  /**
+   * Present if `value` is shrunk toward the other cells of its series or two-way table: the number without that. The
+   * interval is the same for both. Take this one for your own statistics.
+   */
+  readonly raw?: number;
   /** Present if the interval can't tell the number from zero. */
   readonly mostlyNoise?: true;
   /** Present if its group may be empty: noise alone may have lifted it over the minimum of people. */

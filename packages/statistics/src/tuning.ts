@@ -64,10 +64,10 @@ export const BOUND_CHOICE = {
 /** A table's `maxRows` as a bound. Evidence: tools/bench/sql/row-limits.ts. */
 export const ROW_LIMIT = {
   /**
-   * The row limit becomes a count's bound if the relative error is then at most this. In a small group, noise hides a
-   * heavy minority, which a lower bound would clip unseen.
+   * The row limit becomes a count's bound if that meets the default target, or this error in a small group. There,
+   * noise hides a heavy minority, which a lower bound would clip unseen.
    */
-  affordable: { usual: 0.08, inSmallGroup: 0.2 },
+  inSmallGroup: 0.2,
   /**
    * The row limit replaces a bound that it exceeds by at most this factor. `guessed` applies to a
    * count whose histogram has no visible bin.
@@ -140,47 +140,46 @@ export const CELL_SIZE = {
 export const DEFAULT_LIMIT = {
   /** Above so many people, by the lower ends of the size bands, the limit falls in proportion. */
   fullUpToPeople: 5000,
-  /** Under the full limit, a count in which the first Task finds at most so many people takes all of it. */
+  /** So many people are too few to save budget on. Vaults that surely hold more are large. */
   smallGroup: 12_500,
+  /** No first Task runs only to size a count, where the size bands allow at most so many people. */
+  unsized: 16_384,
+  /** The limit grows by this part of the budget that would lapse. */
+  ofLapsing: 0.15,
+  /** With `--questions`, the limit is so many even shares of the remaining budget. */
+  shares: 2,
 };
 
-/** Evidence: sql-year, with nothing held out. */
+/** Errors are half widths at 95 %, as a share of a typical cell. Evidence: sql-year, tuned on its first population. */
 export const TARGET_ERROR = {
-  /** A stored answer is reused if its error is at most this many times the target. */
-  stored: { byDefault: 2, required: 1.05 },
+  /** The target where the user names none. Its root mean square is 4 %. */
+  byDefault: 0.08,
+  /** A question buys intervals of this half width while they take at most this part of a large Vault's limit. */
+  fine: { error: 0.05, partOfLimit: 0.15 },
+  /** A note comes above so many times the target. In sql-studies, pricing alone errs up to 1.3. */
+  missed: 1.4,
+  /** A question stops above so many times the default target. */
+  useless: 1.6,
+  /** A sum's price grows with this power of its accuracy. Noise alone gives 2, but the bound rises too. */
+  pricePower: 2.3,
+  /** The first Task of a question that may stop takes at most this part of the limit. */
+  firstTask: 0.09,
+  /** A stored answer is reused if its error is at most this many times a target that the user named. */
+  storedIfRequired: 1.05,
   /** Counting people first pays off if the Vaults' sizes suggest an error below target / this. */
   worthSizing: 20,
+  /** A Task that only counts people takes this part of the limit. */
+  counting: 0.05,
   /** The noise of a histogram's bins should be below this share of its people. */
   histogramNoise: 0.001,
   /** An earlier histogram may have this many times the noise of the best that a limit buys. */
   stillClear: 2.5,
-  /** An earlier result is of other days, so it must be this far off to refuse a question. */
+  /** An earlier result is of other days, so it must be this far off to refuse a named target. */
   refusalMargin: 1.15,
   /** A forecast refuses a question only if each of so many newest results does. */
   resultsToRefuse: 3,
-  /** A note comes above so many times the target. In sql-studies, pricing alone errs up to 1.3. */
-  missed: 1.4,
-  /**
-   * Its advice counts a half width up to this many times the interval's shorter side. Not tuned.
-   */
+  /** An interval's far tail does not count beyond this many times its shorter side. Not tuned. */
   mostSkew: 1.5,
-};
-
-/** Budget pacing with `--questions`. Evidence: sql-year, with nothing held out. */
-export const PACING = {
-  /**
-   * Multiples of an even share, which is the remaining budget over the number of questions. A
-   * question spends at most `most`, and up to `target` to reach its target. It plans with `search`
-   * while its bounds and price are unknown.
-   */
-  shares: { most: 4, target: 1 / 3, search: 1.6 },
-  /** A question that needs more than the target's share settles for this many times the target. */
-  stillUseful: 1.6,
-  /**
-   * A question is refused if its error would be above so many times the target. The factor is
-   * higher after a histogram, so that a question is seldom refused once that is paid for.
-   */
-  useless: { byForecast: 2.5, byHistogram: 2.75 },
 };
 
 /**
@@ -352,6 +351,27 @@ export const CELL_WEIGHTS = {
   worthwhile: 1.5,
   /** A sum is drowned if at least this share of the parts that are shown is mostly noise. */
   drownedShare: 0.25,
+};
+
+/**
+ * Shrinking series and two-way tables. The candidates were chosen on the tables of `sql-year`'s shop.
+ * `test/sql/shrinking.test.ts` checks them on purchases that tuned nothing.
+ */
+export const SHRINKAGE = {
+  /** Candidates for the cells' true spread around their pattern, as shares of a mean cell: 1 % to 100 %. */
+  spreads: Array.from({ length: 9 }, (_, i) => 10 ** (i / 4 - 2)),
+  /** Candidates for the part of a series' variance that neighbouring periods share. */
+  driftShares: [0, 0.5, 0.9],
+  /** The correlation of that part from one period to the next. */
+  correlation: 0.9,
+  /** In a two-way table, a cell's spread grows with this power of its size. */
+  spreadPower: 0.75,
+  /** Passes of the fit by rows and columns. */
+  passes: 3,
+  /** Shrinking gains nothing with fewer (Stein 1956). */
+  fewestFreeCells: 3,
+  /** A decimal moves in at least so many steps to a deviation. */
+  stepsPerDeviation: 100,
 };
 
 /** When an answer gets a note or a wider interval. These are conventions, and were not measured. */

@@ -20,7 +20,15 @@
  */
 import { createHash, hash, randomUUID } from 'node:crypto';
 import { rhoOfEpsilon } from '@scs/protocol/core';
-import { joinOf, noiseDraws, noiseSharesOf, reportLayoutOf, roundedSums } from '@scs/protocol/plan';
+import {
+  hasClearSums,
+  joinOf,
+  minShownCount,
+  noiseDraws,
+  noiseSharesOf,
+  reportLayoutOf,
+  roundedSums,
+} from '@scs/protocol/plan';
 import { noisedVectors, readAnswers, type StatementAnswer } from '@scs/protocol/sql';
 import {
   findingOf,
@@ -35,7 +43,7 @@ import {
 } from '@scs/client/sql';
 import { asksEachSite, findingsIn, preliminariesOf, type Report } from '@scs/client/planner';
 import type { Postgres } from '@scs/client/postgres';
-import { addNumbers, combine, minShownCount, noisedOutput } from '@scs/enclave-sidecar';
+import { addNumbers, combine, noisedOutput } from '@scs/enclave-sidecar';
 import { exactKey, exactNumbers, zerosOf } from './exact.ts';
 import { resolveTask, type LocalTask, type LocalTerms } from './resolve.ts';
 import { withTrueKeys } from './true-keys.ts';
@@ -173,7 +181,8 @@ export class LocalGroup {
       const exact = await this.#exactNumbers(task);
       const addNoise = noise === 'normal' ? withNormalNoise : withNoise;
       const sums = noise ? addNoise(task, exact, `${seed} ${name}`, request.epsilon) : exact;
-      const { numbers = [] } = combine(name, task.plan, sums, task.vaults.length);
+      const facts = noiseFactsOf(task);
+      const { numbers = [] } = combine(name, task.plan, sums, facts.vaults, facts.noiseShares);
       const release = {
         task: name,
         createdAt: now(),
@@ -184,7 +193,9 @@ export class LocalGroup {
         joined: joinOf(task.plan)?.vaults.map(({ vault }) => vault),
         numbers,
         recordCap: task.plan.recordCap,
-        ...noiseFactsOf(task),
+        ...facts,
+        // Exact numbers must not be shrunk.
+        showsClearSums: noise !== false && hasClearSums(task.plan),
       };
       releases.push(release);
       return release;

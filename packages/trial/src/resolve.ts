@@ -5,7 +5,14 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { explain, formatEpsilon } from '@scs/protocol/core';
 import type { Policy, Usage } from '@scs/protocol/governance';
-import { sharedNoiseOf, sharesNoise, withRecordCap, withSharedNoise, type Plan } from '@scs/protocol/plan';
+import {
+  sharedNoiseOf,
+  sharesNoise,
+  withClearSums,
+  withRecordCap,
+  withSharedNoise,
+  type Plan,
+} from '@scs/protocol/plan';
 import type { Audience, TaskSpec } from '@scs/protocol/resources';
 import { resolveTerms } from '@scs/protocol/rules';
 import { encodeSqlPlan, isJoin, tablesIn, type SignedPlan } from '@scs/protocol/sql';
@@ -88,7 +95,7 @@ export const resolveTask = (request: LocalRequest, terms: LocalTerms): LocalTask
   };
   const resolution = resolveTerms(spec, catalogue, policy, FIRST_EPOCH);
   if (!resolution.ok) throw new ScsError(resolution.rejection.code, explain(resolution.rejection));
-  const plan = withRecordCap(resolution.value.plan);
+  const plan = withClearSums(withRecordCap(resolution.value.plan));
   const adders = vaults.map((one) => ({
     vault: one.vault,
     enterprise: one.vault.split('/', 1).join(),

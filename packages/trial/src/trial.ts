@@ -287,7 +287,12 @@ export class Trial {
   async #quoted({ report, catalogue, vaults }: Planned, options: QuoteOptions): Promise<ReportQuote> {
     const offers = offersOf(vaults, catalogue, this.#policy);
     const context = await reportQuoteContext(report, this.#policy, termsOf(options, undefined, report), offers);
-    const quote = await quoteOf(report, options, withCellLosses(withoutUnasked(context)), this.#now());
+    const quote = await quoteOf(
+      report,
+      { ...options, keepsLimit: true },
+      withCellLosses(withoutUnasked(context)),
+      this.#now(),
+    );
     const warnings = this.#withoutGuesses(quote.warnings);
     const unclear = asksEachSite(report)
       ? undefined

@@ -20,6 +20,8 @@ export const INTRODUCED_IN = {
   journalReports: 11,
   /** An offer carries the Vault's own totals of its charges, which the odometers follow (C5). */
   ownCharges: 11,
+  /** An offer and a reservation carry the Vault's import count, so that a stored answer can be known as outdated. */
+  importCounts: 11,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

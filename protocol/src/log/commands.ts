@@ -117,6 +117,8 @@ export const VaultOffer = z.strictObject({
     .exactOptional(),
   /** A usage without an entry has spent nothing. Comparisons of offers ignore this field. */
   charges: OwnCharges.exactOptional(),
+  /** The Vault's import count (docs/design/side-channels.md, "The import count"). No rule depends on it. */
+  imports: z.int().min(0).exactOptional(),
   /** The Vault's own query attributes (S3). */
   attributes: z.array(OwnAttribute).min(1).max(32).exactOptional(),
   /**
@@ -156,6 +158,8 @@ export const VaultAnswer = z.strictObject({
       snapshotCommitment: key,
       consentCommitment: key,
       unsupplied: UnsuppliedColumns.exactOptional(),
+      /** The import count that the snapshot has at least. */
+      imports: z.int().min(0).exactOptional(),
       journal: z.strictObject({ sequence: z.bigint().min(0n), head: key }),
     }),
     z.strictObject({ kind: z.literal('refused'), code: z.string().regex(/^[A-Z][A-Za-z]{2,40}$/), message: sentence }),

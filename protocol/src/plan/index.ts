@@ -102,7 +102,9 @@ export {
   computeOf,
   domainsRead,
   featuresToKeep,
+  hasClearSums,
   hasThreshold,
+  isReport,
   joinOf,
   keepsInVault,
   linkedSources,
@@ -121,6 +123,7 @@ export {
   tablesLinked,
   tablesRead,
   tablesUsed,
+  withClearSums,
   withRecordCap,
   type PlanOf,
   type ProgramPlan,
@@ -148,6 +151,7 @@ export {
   withSharedNoise,
   type NoisedSum,
 } from './shared-noise.ts';
+export { minShownCount, shownReportNumbers } from './suppression.ts';
 export { spendingOf } from './spending.ts';
 export { basisColumns, shrunkEigenpairs, stepInBasis } from './fits/weighted/basis.ts';
 export { hessianSignalToNoise, hasUnitWeights } from './fits/weighted/bounds.ts';

@@ -87,11 +87,14 @@ export type PlanTerms = z.infer<typeof PlanTerms>;
 /** The Vault keeps the selected subjects for this long. Only its operator can activate them (T1). */
 const audience = z.strictObject({ expiresSeconds: z.int().min(1) }).exactOptional();
 
+/** A cell is also shown if one of its sums is clear (S5). The masters set it from protocol version 11 on. */
+const showsClearSums = z.literal(true).exactOptional();
+
 export const planKinds = {
   /** A SQL report. */
-  report: PlanTerms.extend({ kind: z.literal('report'), sql: ResolvedSql }),
+  report: PlanTerms.extend({ kind: z.literal('report'), sql: ResolvedSql, showsClearSums }),
   /** A SQL report over people who are matched across Vaults. Each reads a domain of its own (`planOfVault`). */
-  join: PlanTerms.extend({ kind: z.literal('join'), sql: ResolvedJoin, join: PlanJoin }),
+  join: PlanTerms.extend({ kind: z.literal('join'), sql: ResolvedJoin, join: PlanJoin, showsClearSums }),
   /** A built-in program over the row that SQL gives each person, as for a fit or an audience. */
   rows: PlanTerms.extend({ kind: z.literal('rows'), sql: ResolvedRows, compute: PlanCompute, audience }),
   /** A built-in program or a submitter's module over each person's records that meet `where`. */
@@ -135,6 +138,9 @@ export type QueryPlan = PlanOf<'query'>;
 export type ProgramPlan = PlanOf<'rows' | 'compute'>;
 export type PlanMeasure = z.infer<typeof PlanMeasure>;
 
+export const isReport = (plan: Plan | undefined): plan is PlanOf<'report' | 'join'> =>
+  plan?.kind === 'report' || plan?.kind === 'join';
+
 export const runsProgram = (plan: Plan | undefined): plan is ProgramPlan =>
   plan?.kind === 'rows' || plan?.kind === 'compute';
 
@@ -146,8 +152,7 @@ export const computeOf = (plan: Plan | undefined): PlanCompute | undefined =>
 export const joinOf = (plan: Plan | undefined): PlanJoin | undefined => (plan?.kind === 'join' ? plan.join : undefined);
 
 /** The SQL of a plan whose output is a report's numbers. */
-export const reportOf = (plan: Plan): ResolvedSql | ResolvedJoin | undefined =>
-  plan.kind === 'report' || plan.kind === 'join' ? plan.sql : undefined;
+export const reportOf = (plan: Plan): ResolvedSql | ResolvedJoin | undefined => (isReport(plan) ? plan.sql : undefined);
 
 /** The SQL of a report, of a join, or of the rows that a program takes. */
 export const sqlOf = (plan: Plan): ResolvedSql | ResolvedJoin | ResolvedRows | undefined =>
@@ -163,6 +168,9 @@ export const measuresOf = (plan: Plan | undefined): QueryPlan['measures'] =>
 /** The value of `Plan.recordCap`. Another number would need another version of the protocol. */
 export const RECORD_CAP = 100_000;
 export const withRecordCap = (plan: Plan): Plan => ({ ...plan, recordCap: RECORD_CAP });
+
+export const withClearSums = (plan: Plan): Plan => (isReport(plan) ? { ...plan, showsClearSums: true } : plan);
+export const hasClearSums = (plan: Plan | undefined): boolean => isReport(plan) && plan.showsClearSums === true;
 
 /**
  * Returns the plan with the domain that this Vault reads, offers and is charged in (rule J1). Only the

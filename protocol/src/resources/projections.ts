@@ -287,6 +287,7 @@ export const DomainStatus = z.object({
           ),
         fields: z.array(z.string().max(100)).max(1000).optional().describe('Fields that it says it has; absent = all.'),
         unsupplied: z.array(z.string().max(201)).max(1000).optional().describe('Columns that it does not supply.'),
+        imports: z.int().min(0).optional().describe('Rises with its first import of records after each Task.'),
         rules: z.array(SealedRule).max(MAX_RULES).optional().describe('Submitters that have a rule here.'),
         outside: OutsideColumns.optional().describe(
           'Columns in which it says it has values outside the range or list.',

@@ -27,6 +27,8 @@ export const TablesReport = z.object({
   /** The unsupplied columns that the owner has yet to import or declare. */
   awaited: z.array(z.string()),
   missing: MissingImports.optional(),
+  /** The import count. A Vault of release 10 has none. */
+  imports: z.int().optional(),
 });
 export type TablesReport = z.infer<typeof TablesReport>;
 

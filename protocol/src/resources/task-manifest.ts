@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { Decimal } from '../core/schemas.ts';
 import { Audience, Compute, Program } from './compute.ts';
 import { Schedule } from './source-reading.ts';
-import { DEFAULT_QUORUM, TaskSpec } from './task.ts';
+import { TaskSpec } from './task.ts';
 import { Train } from './train.ts';
 
 /** The masters leave an unsigned Task to the signer. A round counts as signed. */
@@ -50,9 +50,7 @@ const WrittenCoordination = coordination.unwrap().extend({
   quorum: z
     .union([coordination.unwrap().shape.quorum.unwrap(), z.string().regex(/^all$/).max(3)])
     .optional()
-    .describe(
-      `Fewest Vaults that must deliver: a number, or "all" for all that can. The default is all. It is ${DEFAULT_QUORUM} if the spec states each of class, usage, maxFee, epsilon and minimumResultCardinality.`,
-    ),
+    .describe('Fewest Vaults that must deliver: a number, or "all" for all that can. The default is all.'),
 });
 
 /** Matches 0% to 100%. */
@@ -70,7 +68,7 @@ const WrittenPrivacy = z.object({
     .union([z.int(), z.string().max(16)])
     .optional()
     .describe(
-      'The share of your privacy budget that spec.sql spends, such as 5%. By default it spends enough for an error of 5 %, and at most 10 % of your budget.',
+      'The share of your privacy budget that spec.sql spends, such as 5%. By default it spends enough for an error of 5 to 8 %, and at most 10 % of your budget.',
     ),
   epsilon: z
     .union([z.number().positive(), EpsilonText])

@@ -86,6 +86,7 @@ export const Query = z.object({
     ),
   groupBy: attribute.optional().describe('A groupable query attribute; one cell a bucket.'),
 });
+/** Stored signed Tasks and logs may rely on it. A manifest's default is `all`, which signing turns into a number. */
 export const DEFAULT_QUORUM = 2;
 /** The fields that the actor signs, with defaults filled in. */
 export const TaskTerms = z.object({
@@ -134,7 +135,7 @@ export const TaskTerms = z.object({
         .int()
         .min(1)
         .max(1_000_000)
-        .describe('Cells whose noisy count is below are suppressed.'),
+        .describe('Cells whose noisy count is below are suppressed, unless a noisy sum shows that many people.'),
     })
     .describe('The limits on what the answer may reveal about a person.'),
   coordination: z
@@ -212,6 +213,10 @@ export const TaskStatus = z.object({
       secret: z.string().max(253).optional().describe('Secret beside this Task that holds the answer.'),
       question: z.string().max(63).optional().describe('Digest of the present spec. Its runs have it as a label.'),
       askedAt: Timestamp.optional().describe('When the answer in the Secret was asked for.'),
+      laterImports: z
+        .enum(['None', 'Some', 'Unknown'])
+        .optional()
+        .describe('Whether the Vaults have imported records since that answer, as of the last check.'),
       nextRunAt: Timestamp.optional().describe(
         'When the schedule asks next, or a failed step is tried again. A past time is that of a due run that waits.',
       ),
@@ -304,7 +309,7 @@ export const TaskStatus = z.object({
       overlapBound: z.int().min(1).describe('At most so many Vaults count the same person.'),
     })
     .optional()
-    .describe('Cells whose noisy count is below the product of both are suppressed (S5, B1).'),
+    .describe('Cells whose noisy count is below the product of both are suppressed, unless a sum is clear (S5, B1).'),
   training: TrainingStatus.optional().describe('The rounds; for class train.'),
   aggregator: z.string().max(128).optional().describe('Enterprise that runs the aggregator.'),
   result: z

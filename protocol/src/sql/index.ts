@@ -62,7 +62,7 @@ export {
   searchesKeys,
   type KeyBits,
 } from './key-search.ts';
-export { noisedVectors, replacementFactor, suppressCells, unitsOf } from './mechanism.ts';
+export { CLEAR_SUM_DEVIATIONS, noisedVectors, replacementFactor, suppressCells, unitsOf } from './mechanism.ts';
 export {
   givesFreeText,
   isRealFunction,

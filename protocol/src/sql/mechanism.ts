@@ -11,6 +11,8 @@ import { fastGaussian } from '../privacy/fast-gaussian.ts';
 import { DECIMAL_ONE, parseDecimal } from './constants.ts';
 import type { JoinPlan } from './join/plan.ts';
 import { cellCount, outputVectors, type OutputVector, type ReportLayout } from './layout.ts';
+import { searchesKeys } from './key-search.ts';
+import type { Variance } from '../privacy/gaussian.ts';
 
 /** A vector's bound is between 2^24 and 2^25 of its units. */
 const BOUND_BITS = 24;
@@ -81,19 +83,64 @@ export const addSqlNoise = (seed: Uint8Array, exact: readonly bigint[], plan: No
 const inUnits = (number: bigint, { shift }: Units): bigint =>
   shift >= 0 ? number << BigInt(shift) : ceilDivide(number, 1n << BigInt(-shift));
 
-/** Hides all numbers of each cell whose noised count of people is below `threshold` (rule S5). */
-export const suppressCells = (plan: ReportLayout, numbers: readonly bigint[], threshold: bigint): (bigint | null)[] => {
+/** The noise in a report's sums. */
+export interface SumNoise {
+  readonly microRho: bigint;
+  /** The variance of a sum over that of one Vault's whole noise. */
+  readonly draws: Variance;
+}
+
+/** Noise alone takes an empty cell's sum so many deviations above zero in 1 of 740 cases. */
+export const CLEAR_SUM_DEVIATIONS = 3;
+
+/**
+ * Whether a noised sum shows that its cell has `threshold` people. Nobody adds more than the bound, so fewer people
+ * can't reach it without the noise. The comparison is of squares, to stay in integers.
+ */
+const isClearSum = (
+  sum: bigint,
+  { bound, variance, signed }: NoisedVector,
+  threshold: bigint,
+  draws: Variance,
+): boolean => {
+  const size = signed && sum < 0n ? -sum : sum;
+  const noise = BigInt(CLEAR_SUM_DEVIATIONS ** 2) * variance * draws.numerator;
+  return size > threshold * bound && size * size * draws.denominator > noise;
+};
+
+/**
+ * Hides all numbers of each cell whose noised count of people is below `threshold` (rule S5). With `noise`, a cell
+ * that has a clear sum is shown too. That does not hold in a search for keys, whose cells spell out people's texts.
+ */
+export const suppressCells = (
+  plan: NoisedPlan,
+  numbers: readonly bigint[],
+  threshold: bigint,
+  noise?: SumNoise,
+): (bigint | null)[] => {
   const vectors = outputVectors(plan);
+  const noised = noise ? noisedVectors(plan, noise.microRho) : [];
+  const shownByStatement = plan.statements.map((statement, index) => {
+    // A statement's first vector counts the people of each cell.
+    const people = vectors.find((vector) => vector.statement === index);
+    if (statement.kind !== 'sums' || !people) return [];
+    const cells = cellCount(statement);
+    const fewestPeople = inUnits(threshold, unitsOf(people.length));
+    const sums = searchesKeys(statement)
+      ? []
+      : noised.filter((one) => one.statement === index && one.kind === 'sum' && one.index > 0 && one.size === cells);
+    return Array.from(
+      { length: cells },
+      (_, cell) =>
+        numbers[people.offset + cell]! >= fewestPeople ||
+        sums.some((sum) => isClearSum(numbers[sum.offset + cell]!, sum, threshold, noise!.draws)),
+    );
+  });
   return vectors.flatMap(({ kind, statement, offset, size }) => {
     const values = numbers.slice(offset, offset + size);
     if (kind !== 'sum' && kind !== 'loss') return values;
-    // A statement's first vector counts the people of each cell.
-    const people = vectors.find((vector) => vector.statement === statement)!;
-    const fewestPeople = inUnits(threshold, unitsOf(people.length));
-    const binsPerCell = size / cellCount(plan.statements[statement]!);
-    return values.map((value, i) => {
-      const cell = Math.floor(i / binsPerCell);
-      return numbers[people.offset + cell]! < fewestPeople ? null : value;
-    });
+    const isShown = shownByStatement[statement]!;
+    const binsPerCell = size / isShown.length;
+    return values.map((value, i) => (isShown[Math.floor(i / binsPerCell)] ? value : null));
   });
 };

@@ -54,6 +54,8 @@ export interface VaultPart {
   readonly consentCommitment?: string;
   /** The columns that the task reads, and that the Vault said it does not supply. */
   readonly unsupplied?: readonly string[];
+  /** The Vault's import count at its reservation, if it gave one. */
+  readonly imports?: number;
   readonly refusal?: { readonly code: string; readonly message: string };
   /** If the Vault may have missed this task, the uid of the last such task before it. */
   readonly missedBefore?: string;

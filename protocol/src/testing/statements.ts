@@ -94,17 +94,19 @@ export const answerCommand = (
   task: TaskRecord,
   vault: string,
   sequence: bigint,
-  refusal?: { code: string; message: string },
+  said: { code: string; message: string } | { imports?: number } = {},
 ): CommandOf<'vault.answer'> => {
-  const answer = refusal
-    ? ({ kind: 'refused', ...refusal } as const)
-    : ({
-        kind: 'reserved',
-        microRho: task.plan!.microRho,
-        snapshotCommitment: digestOf(`snapshot ${vault} ${task.uid}`),
-        consentCommitment: digestOf(`consent ${vault} ${task.uid}`),
-        journal: journalAt(vault, sequence),
-      } as const);
+  const answer =
+    'code' in said
+      ? ({ kind: 'refused', ...said } as const)
+      : ({
+          kind: 'reserved',
+          microRho: task.plan!.microRho,
+          snapshotCommitment: digestOf(`snapshot ${vault} ${task.uid}`),
+          consentCommitment: digestOf(`consent ${vault} ${task.uid}`),
+          journal: journalAt(vault, sequence),
+          ...said,
+        } as const);
   return signedAnswer(group, { task: task.uid, vault, answer });
 };
 export const signedAnswer = (

@@ -209,7 +209,11 @@ export class World {
     return this.task(uid).parts.flatMap((p) => (p.state === state ? [p.vault] : []));
   }
   answer(uid: string, vaults = this.vaultsIn(uid, 'asked')): void {
-    for (const vault of vaults) this.block(answerCommand(this, this.task(uid), vault, this.sequence(vault)));
+    for (const vault of vaults) {
+      const { imports } = this.state.get('vault', vault) ?? {};
+      const counted = imports === undefined ? {} : { imports };
+      this.block(answerCommand(this, this.task(uid), vault, this.sequence(vault), counted));
+    }
     this.followUp();
   }
   refuse(uid: string, vault: string, code = 'VaultBusy'): void {

@@ -25,6 +25,13 @@ const apply = (name: string, spec: object, ...flags: readonly string[]) => {
   writeFileSync(file, JSON.stringify(aTask(name, { ...spec })));
   return analyst.attempt('apply', '-f', file, ...flags);
 };
+/** A patch stores a quorum that the applied manifest lacks, as release 8's definition did. */
+const isWarning = async (): Promise<true | undefined> => {
+  await apply('probe', LONG);
+  const patch = JSON.stringify({ spec: { coordination: { quorum: 2 } } });
+  const { stderr } = await analyst.attempt('patch', 'task/probe', '-n', 'retail', '--type=merge', '-p', patch, '--dry-run=server');
+  return stderr.includes(WARNING) || undefined;
+};
 const dryRun = (spec: object, ...flags: readonly string[]) => apply('tried', spec, '--dry-run=server', ...flags);
 
 beforeAll(async () => {
@@ -35,7 +42,7 @@ beforeAll(async () => {
   await analyst('create', 'namespace', 'retail');
   const set = ['users={analyst}', 'taskNamespace=retail', 'group.kubeconfigSecret=scs-group'];
   await helm.install('signer', 'scs-signer', plane.kubeconfig, { namespace: 'default', set });
-  await until('the warning', async () => (await dryRun(LONG)).stderr.includes(WARNING) || undefined, PATIENCE);
+  await until('the warning', isWarning, PATIENCE);
 });
 afterAll(() => ending.disposeAsync());
 
@@ -45,6 +52,7 @@ test.each<object>([
   { sql, privacy: { epsilon: 0.1 }, maxFee: 12.5 },
   { sql, fit: { kind: 'linear', label: 'age' } },
   { sql, audience: { expiresSeconds: 60 } },
+  LONG,
   { ...LONG, coordination: { quorum: 'all' } },
   { ...LONG, coordination: { quorum: 2 } },
 ])('%j is stored as it is written, without a warning', async (spec) => {

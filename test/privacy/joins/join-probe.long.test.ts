@@ -82,11 +82,13 @@ test("J5, B7: a result has every Vault's whole noise, and a probe learns nearly 
   expect(loss).toBeCloseTo(SHARE + 1 / 33, 6);
 });
 
-test('J5, S5: among cells of the same size, the noised count alone decides which are suppressed', async () => {
+test('J5, S5: among cells of the same size, the noised numbers alone decide which are suppressed', async () => {
   const addresses = 12;
   const { plan, numbers, noised } = await probed(addresses, [0], { invented: 29 });
   const least = BigInt(plan.minimumResultCardinality * plan.overlapBound) * PERSON;
-  const isSuppressed = upTo(addresses).map((cell) => noised[cell]! < least);
+  // The sum's bound is one person, and its noise is far below the minimum.
+  const isClear = (total: bigint): boolean => total > least || total < -least;
+  const isSuppressed = upTo(addresses).map((cell) => noised[cell]! < least && !isClear(noised[addresses + cell]!));
   expect(new Set(isSuppressed).size).toBe(2);
   expect(numbers).toEqual(
     noised.map((number, i) => (i < 2 * addresses && isSuppressed[i % addresses] ? null : number)),

@@ -160,7 +160,7 @@ test.each([...reports, WIDE_SUM, ...recipes().map(({ sql }) => ({ text: sql, cat
         const search = normsPlan(
           overOf(report),
           budgets,
-          { toSize: new Set(sized), isRequired: true },
+          { toSize: new Set(sized), mayStop: true },
           undefined,
           needsApproval,
         );

@@ -76,14 +76,19 @@ export const aManifest = (spec: object) => ({
   },
 });
 
-const offerTables = (world: World): void => {
+const offerTables = (world: World, { imports }: Published): void => {
   const domains = ['person', 'retail.purchase', 'sale'].map((name) => ({
     name,
     usages: [...usages],
     classes: [...CLASSES],
   }));
   world.block(
-    ...vaultNames.map((vault) => registerCommand(world, anOffer(vault, { revision: 1, sizeBand: 0, domains }))),
+    ...vaultNames.map((vault) =>
+      registerCommand(
+        world,
+        anOffer(vault, { revision: 1, sizeBand: 0, domains, ...(imports !== undefined && { imports }) }),
+      ),
+    ),
   );
 };
 
@@ -91,6 +96,8 @@ const offerTables = (world: World): void => {
 export interface Published {
   readonly slots?: (table: string) => readonly PublishedSlot[];
   readonly odometers?: readonly PublicOdometer[];
+  /** The import count that each Vault offers, and signs into its reservations. */
+  readonly imports?: number | undefined;
 }
 
 const identifiers = identifiersOf(CATALOGUE, 'sale').map(({ column }) => column);
@@ -162,7 +169,11 @@ export class SettlingGroup implements AsyncDisposable {
     if (name === 'selfsubjectreviews') return { body: { status: { userInfo: { username: 'roastery' } } } };
     if (body && name === 'tasks') return this.#create(body as Task).catch((error: unknown) => forbidden(String(error)));
     if (kind === 'domains') {
-      const { slots = () => vaultNames.map((vault) => aSlot(vault)), odometers = [] } = this.published;
+      const {
+        imports,
+        slots = () => vaultNames.map((vault) => aSlot(vault, { imports })),
+        odometers = [],
+      } = this.published;
       return { body: { status: { places: slots(name), odometers } } };
     }
     if (name === 'tasks') return this.#list(selection);
@@ -205,7 +216,7 @@ export class SettlingGroup implements AsyncDisposable {
       resultKey: RESULT_KEY,
       at: this.now().getTime(),
       admit: { type: 'task.admit', uid, name, namespace: NAMESPACE, spec, user: 'roastery' },
-      prepare: offerTables,
+      prepare: (world) => offerTables(world, this.published),
     });
     this.#keep(settled);
     return settled.task;

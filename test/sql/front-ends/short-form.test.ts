@@ -50,13 +50,13 @@ test.each<[string[], object, Published?]>([
   expect(group.created.map(termsOf), err).toEqual(expected);
 });
 
-test.each<[string, object, number]>([
-  ['the long form', LONG, 2],
-  ['the long form without quotes', { ...LONG, maxFee: 80 }, 2],
-  ['a form that lacks one term', { ...LONG, usage: undefined }, 3],
-])('%s has its own default quorum', async (_, spec, quorum) => {
+test.each<[string, object]>([
+  ['the long form', LONG],
+  ['the long form without quotes', { ...LONG, maxFee: 80 }],
+  ['a form that lacks one term', { ...LONG, usage: undefined }],
+])('%s asks all Vaults by default', async (_, spec) => {
   await submit(spec);
-  expect(group.created).toMatchObject([{ spec: { coordination: { quorum }, maxFee: '80', privacy: LONG.privacy } }]);
+  expect(group.created).toMatchObject([{ spec: { coordination: { quorum: 3 }, maxFee: '80', privacy: LONG.privacy } }]);
 });
 
 test('the short form asks a table that only one Vault has', async () => {
@@ -65,8 +65,8 @@ test('the short form asks a table that only one Vault has', async () => {
   expect(group.created).toMatchObject([{ spec: { coordination: { quorum: 1 } } }]);
 });
 
-test('neither quotes nor the default that release 8 stored change what an id hashes', () => {
-  const stored = { ...LONG, coordination: { quorum: 2 } };
+test('neither quotes nor a written default change what an id hashes', () => {
+  const stored = { ...LONG, coordination: { quorum: 'all' } };
   const unquoted = { ...LONG, maxFee: 80, privacy: { ...LONG.privacy, epsilon: 0.3 } };
   for (const spec of [stored, LONG, { ...LONG, coordination: {} }, unquoted])
     expect(canonicalSpec(spec)).toEqual(stored);

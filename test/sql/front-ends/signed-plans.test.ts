@@ -1,7 +1,7 @@
 /**
  * Pins what manifests and flags are signed as. Release 8 wrote signed-plans.json, except for
- * `sql by default`, which follows the newest planner. A signer that plans otherwise after an upgrade
- * loses the Tasks that a question has paid for.
+ * `sql by default` and `--questions`, which follow the newest planner. A signer that plans otherwise after an
+ * upgrade loses the Tasks that a question has paid for.
  */
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -71,7 +71,6 @@ const anAudience = (sql: string, more: object = {}) => ({
 
 test.each<[string, object, Published?]>([
   ['a count', { sql: COUNT }],
-  ['the default quorum', { sql: COUNT, coordination: undefined }],
   ['chosen Vaults', { sql: COUNT, coordination: { quorum: 'all', vaults: vaultNames.slice(1).join() } }],
   ['a sum', { sql: SUM }],
   ['a sum under approval', { sql: SUM }, UNDER_APPROVAL],
@@ -92,12 +91,19 @@ test.each<[string, object, Published?]>([
   expect(group.created.map(summaryOf), err).toEqual(signed);
 });
 
+test("release 8's default quorum is signed as then, once it is written", async () => {
+  group.reset();
+  const steps = await signerSteps(group, { sql: COUNT, coordination: { quorum: 2 } });
+  const signed = steps.map(({ unsent }) => summaryOf(JSON.parse(unsent!) as Task));
+  expect(PINNED['the default quorum']).toEqual({ task: expect.any(String), signed });
+});
+
 test.each([
   ['sql by default', ['sql', COUNT]],
   ['sql with terms', ['sql', COUNT, '--budget', '3%', '--quorum', '2', '--minimum', '50', '--usage', 'marketing']],
   ['sql with a sum', ['sql', SUM, '--epsilon', '0.3']],
   ['submit with a bound', ['submit', '-f', '-', '--bound', 'sum(cents)=900']],
-  ['submit with pacing', ['submit', '-f', '-', '--questions', '20']],
+  ['submit with a number of questions', ['submit', '-f', '-', '--questions', '20']],
   ['fit by default', ['fit', 'linear', ROWS, '--label', 'age']],
   ['audience by default', ['audience', BUYERS]],
   ['audience with terms', ['audience', OLDEST, '--best', '10%', '--budget', '7%', '--quorum', '2', '--max-fee', '80']],
@@ -108,8 +114,8 @@ test.each([
   expect(group.created.map(summaryOf)).toEqual(PINNED[name]);
 });
 
-test("a rule's budget does not change the pacing of a manifest", async () => {
+test("a rule's budget does not change the limit of a manifest", async () => {
   group.reset(await underRule({ budgetPercent: 10 }));
   await group.run(['submit', '-f', '-', '--questions', '20'], { input: JSON.stringify(aManifest({ sql: SUM })) });
-  expect(group.created.map(summaryOf)).toEqual(PINNED['submit with pacing']);
+  expect(group.created.map(summaryOf)).toEqual(PINNED['submit with a number of questions']);
 });

@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
+import { ignoring } from '@scs/client/core';
 import { planLookalike } from '@scs/client/internal/fit/joined/plan.ts';
 import { plannedForApproval, wholePlan } from '@scs/client/internal/permissions/whole-plan.ts';
 import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
@@ -115,8 +116,11 @@ const signByDefault: Section = async (text, planner, group) => {
   const { settings, genesis } = await signerIn(group);
   const yaml = JSON.stringify({ ...aManifest({}), spec: parse(text) });
   const manifest = { yaml, file: 'it', validSeconds: 3600, missingBounds: isJoin ? 'stand-in' : 'find' } as const;
-  const { task } = await signManifest(settings, manifest, genesis, { planner });
-  return [...group.created, task].map(({ spec: { authorization: _nonce, ...spec } }) => [...encodeCanonical(spec)]);
+  // A question that stops has signed only its first Task.
+  const last = await signManifest(settings, manifest, genesis, { planner }).catch(ignoring('AccuracyUnreachable'));
+  return [...group.created, ...(last ? [last.task] : [])].map(({ spec: { authorization: _nonce, ...spec } }) => [
+    ...encodeCanonical(spec),
+  ]);
 };
 
 export const SECTIONS: Readonly<Record<string, Section>> = {

@@ -221,14 +221,12 @@ describe('questions', () => {
     });
   });
 
-  test('scs.hide_noise makes NULL of numbers that are mostly noise, and the terminal repeats the note', async () => {
+  test('a number that is mostly noise is NULL, its interval stays, and the terminal repeats the note', async () => {
     const rare = `count(DISTINCT subject) FILTER (WHERE spend = 19999 AND quantity = 999)`;
     const sql = `SELECT count(DISTINCT subject) AS people, ${rare} AS nobody, high(${rare}) FROM purchase`;
     const [shown] = await client.rows(sql);
-    expect(shown).not.toContain(null);
+    expect(shown!.map((cell) => cell === null)).toEqual([false, true, false]);
     expect(served.logged.join('\n')).toMatch(/Note: nobody is noised .* In 1 of 1 rows it may be all noise/);
-    await client.query('SET scs.hide_noise = on');
-    expect(await client.rows(sql)).toEqual([[shown![0], null, shown![2]]]);
     expect(said()).toContain('it may be all noise, and is NULL there');
   });
 

@@ -48,7 +48,7 @@ export const askTrial = async (records: TrialRecords, text: string): Promise<Tri
   const tasks: Tasks = new Map();
   let ms = 0;
   const { obstacle, preparation } = await new Trial(records).quote({ text, name: 'query' });
-  // An answer that is mostly noise takes as long as any other.
+  // An answer that is mostly noise takes as long as any other, so no question stops here.
   if (obstacle && obstacle.code !== 'AccuracyUnreachable') throw obstacle;
   await records.withSnapshots(preparation.report, async (snapshots) => {
     const vaults = records.vaults().map(({ vault, tables: [domain = '', ...tables] }) => {
@@ -63,7 +63,8 @@ export const askTrial = async (records: TrialRecords, text: string): Promise<Tri
       return { vault, domain, tables, snapshot: { ...snapshot, run: runAndRecord } };
     });
     const group = new LocalGroup({ catalogue: records.catalogue, policy: productionPolicy(), vaults });
-    await ask(preparation, group.runner({ seed: text }), await loadPostgres());
+    const pricing = preparation.pricing && { ...preparation.pricing, mayStop: false };
+    await ask({ ...preparation, pricing }, group.runner({ seed: text }), await loadPostgres());
   });
   return { tasks, ms };
 };

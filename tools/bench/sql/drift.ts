@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { DuckDBConnection } from '@duckdb/node-api';
 import type { AskOptions } from '@scs/client';
+import { ignoring } from '@scs/client/core';
 import { ask } from '@scs/client/internal/sql/asking/ask.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
@@ -71,7 +72,9 @@ const askWeek = async (db: DuckDBConnection, change: string, week: number, ways:
     for (const [run, submitter] of submitters.entries()) {
       const vaults = group.runner({ seed: `${change} ${week} ${run} of ${submitters.length}`, noise: 'normal' });
       const { preparation, runner } = await submitter.quote(report, options, vaults);
-      const { statements, paid } = await ask(preparation, runner, postgres);
+      const answer = await ask(preparation, runner, postgres).catch(ignoring('AccuracyUnreachable'));
+      if (!answer) continue;
+      const { statements, paid } = answer;
       const answered = compared(statements[0]!.result, truth!);
       numbers.push(...answered);
       if (week >= FIRST_CHANGED_WEEK && paid.length === 1) borrowed.push(...answered);
@@ -81,6 +84,7 @@ const askWeek = async (db: DuckDBConnection, change: string, week: number, ways:
 const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
 
 const cellsOf = ({ submitters, numbers, borrowed }: Way): string[] => [
+  percent(numbers.length / (WEEKS * submitters.length)),
   (submitters.flatMap(({ tasks }) => tasks).length / numbers.length).toFixed(2),
   percent(median(numbers.map(({ value, truth }) => Math.abs(value / truth - 1)))),
   percent(median(numbers.map(({ low, high, truth }) => (high - low) / 2 / truth))),
@@ -105,6 +109,7 @@ export const sqlDrift = (runs: number, cases: number): Promise<BenchReport> =>
     const head = [
       'what changes',
       'asked with',
+      'answered',
       'Tasks an answer',
       'median error',
       'median half width',

@@ -130,7 +130,7 @@ const queryRow = async (
   const truth = await rowsOf(duckdb, text);
   const usual = await measure(records, text, truth).catch(refused);
   const larger = await measure(records, text, truth, LARGER_BUDGET).catch(refused);
-  const figures = [usual.verdict, usual.spent, usual.rows, usual.error, larger.rows, larger.error];
+  const figures = [larger.verdict, usual.spent, usual.rows, usual.error, larger.rows, larger.error];
   progress(`${name}: ${figures.filter(Boolean).join(', ')}`);
   return [name, ...figures];
 };

@@ -24,6 +24,7 @@ export type JournalKind =
   | 'lost'
   | 'succession'
   | 'records'
+  | 'same-records'
   | 'undo'
   | 'waive'
   | 'consents'

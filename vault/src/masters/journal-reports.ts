@@ -3,11 +3,12 @@
  * without tasks would never notice that its volume and its journal's copy were rolled back together.
  * A report is sent whether or not the journal has grown, so it tells nothing of revocations.
  */
-import { signStatement, versionHas } from '@scs/protocol/core';
+import { signStatement } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
-import { decodeRecord, type Command } from '@scs/protocol/log';
+import type { Command } from '@scs/protocol/log';
 import { journalReportPeriodMs } from '@scs/protocol/rules';
 import { errorCode, type Clock, type Logger } from '@scs/runtime';
+import { groupHas } from './group-version.ts';
 import { nextJournalHead } from './rollback-check.ts';
 import type { StatementSender } from './statements.ts';
 
@@ -22,8 +23,7 @@ const WAITING = { timeoutMs: 8_000 };
 /** Returns undefined if the masters would not take a report, or the Vault is rolled back. */
 const signedReport = async (reporter: JournalReporter): Promise<Command | undefined> => {
   const { store, masters, genesisDigest } = reporter;
-  const meta = await masters.getLeaf('meta/', WAITING);
-  if (!meta || !versionHas(decodeRecord('meta', meta.value).protocolVersion, 'journalReports')) return undefined;
+  if (!(await groupHas(masters, 'journalReports'))) return undefined;
   const journal = await nextJournalHead(reporter);
   if ('code' in journal) return undefined;
   const statement = { vault: store.vault, journal };

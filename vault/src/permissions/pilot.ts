@@ -37,7 +37,7 @@ const training = {
 
 /** The allow-list. A kind or a field that plans gain later is refused until it is listed here. */
 const PilotPlan = z.discriminatedUnion('kind', [
-  planKinds.report.pick({ ...TERMS, sql: true }).extend(capped),
+  planKinds.report.pick({ ...TERMS, sql: true, showsClearSums: true }).extend(capped),
   planKinds.query.pick({ ...TERMS, where: true, group: true, measures: true, cellsPerSubject: true }).extend(capped),
   planKinds.rows.pick({ ...TERMS, sql: true }).extend(training),
   planKinds.compute.pick({ ...TERMS, where: true }).extend(training),

@@ -2,13 +2,14 @@
  * Decides the Vault's answer to a task that asks it (rules B2, C5). The Vault checks the task
  * against its rules and state, works out the task's limits, and reserves budget or refuses.
  */
-import { percentText } from '@scs/protocol/core';
+import { percentText, versionHas } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { ruleFor } from '@scs/protocol/resources';
 import type { TaskRecord } from '@scs/protocol/task';
 import { replenishEveryIn, replenishmentText, questionOf } from '@scs/protocol/rules';
 import { CodedError, type Logger } from '@scs/runtime';
 import { partOf } from '../masters/duty.ts';
+import { groupHas } from '../masters/group-version.ts';
 import { cachedRollbackRefusal } from '../masters/rollback-check.ts';
 import type { ReservationAnswer } from '../masters/statements.ts';
 import { NOT_APPROVED } from '../permissions/approvals.ts';
@@ -26,6 +27,7 @@ import {
 import { MANIFEST_PENDING, refusal, type Refusal } from '../refusal.ts';
 import { joinTermsOf } from '../store/budget/reservations.ts';
 import { isStorageFull } from '../store/database/disk-space.ts';
+import { importCount } from '../store/imports/import-count.ts';
 import { encodeReadSet, type KeptColumn } from '../store/snapshots/read-set.ts';
 import type { ReserveOutcome, ReserveRequest } from '../store/tasks/task-steps.ts';
 import { computationDigest, ownLine } from '../uses/lines.ts';
@@ -77,6 +79,7 @@ export const decideAnswer = async (
   const request = await reserveRequestOf(record, policy, kept, context);
   if ('code' in request) return refusedAnswer(request);
   const lacking = await unsuppliedFor(record, use.reads ?? [], context);
+  const counted = await importCountFor(record, context);
 
   const outcome = await store.reserve({ ...request, use }).catch(refuseIfFull);
   if (!outcome.ok)
@@ -89,7 +92,21 @@ export const decideAnswer = async (
     snapshotCommitment: reservation.firstSnapshot,
     consentCommitment: reservation.firstConsent,
     ...lacking,
+    ...counted,
   };
+};
+
+/**
+ * Call it before reserving, so that no import counts that the snapshot lacks. For the same reason a repeated answer
+ * has no count.
+ */
+const importCountFor = async (
+  { uid }: TaskRecord,
+  { store, masters, genesis }: AnswerContext,
+): Promise<{ imports?: number }> => {
+  const isTaken = versionHas(genesis.protocolVersion, 'importCounts') || (await groupHas(masters, 'importCounts'));
+  if (!isTaken || (await store.reservation(uid))) return {};
+  return { imports: await store.database.read(importCount) };
 };
 
 /** Checks the task against the Vault's rules and state. Throws AnswerPostponed. */

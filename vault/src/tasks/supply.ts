@@ -12,6 +12,7 @@ import type { ColumnRead } from '@scs/protocol/rules';
 import { MAX_UNSUPPLIED, RECEIPT_DOMAIN, wholeTable, type TaskRecord } from '@scs/protocol/task';
 import { missingSummary } from '../import/missing.ts';
 import type { Sql } from '../store/database/database.ts';
+import { importCount } from '../store/imports/import-count.ts';
 import { laterFields, standingImports, type StandingImport } from '../store/imports/shapes.ts';
 import { eventsOf } from '../store/tasks/task-events.ts';
 import type { VaultStore } from '../store/vault-store.ts';
@@ -122,7 +123,8 @@ const lackingColumns = async (
 };
 
 /**
- * Reports unsupplied, clamped and dropped columns, missing imports and waiting votes. Throws StoreError.
+ * Reports unsupplied, clamped and dropped columns, missing imports, the import count and waiting votes. Throws
+ * StoreError.
  */
 export const tablesReport = (context: SupplyContext): Promise<TablesReport> =>
   context.store.database.read(async (sql) => {
@@ -137,7 +139,7 @@ export const tablesReport = (context: SupplyContext): Promise<TablesReport> =>
       if (outside) report.outside = { ...report.outside, [table]: outside };
     }
     const missing = await missingSummary(sql, context.store.domains);
-    return { ...report, ...(missing && { missing }) };
+    return { ...report, ...(missing && { missing }), imports: await importCount(sql) };
   });
 
 /**

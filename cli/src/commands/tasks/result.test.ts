@@ -66,7 +66,9 @@ test('saved, and read again when the Task is gone: the same answer, the same pro
   expect((await scs('result', task[0]!)).err).toContain(
     'If it is in another namespace, say so with -n NAMESPACE. (NotFound)',
   );
-  expect(await scs('result', '-f', at('coffee.json'), '--notes')).toEqual({ ...saved, err: '' });
+  // Only a cluster could tell of later imports.
+  const out = saved.out.replace(/\nIt is not known whether the Vaults have imported records.*/, '');
+  expect(await scs('result', '-f', at('coffee.json'), '--notes')).toEqual({ ...saved, out, err: '' });
   expect(await scs('verify', '-f', at('coffee.json'))).toEqual(verified);
 });
 test('M4: a result that lacks a Vault says so first, in every format', async () => {

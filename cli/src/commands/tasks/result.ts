@@ -67,6 +67,7 @@ With --keys it is opened, and an answer to SQL keeps its printed numbers.`,
       format,
       keys,
       findGenesis: () => genesisFor(invocation),
+      cluster: invocation.text('file') === undefined ? invocation : undefined,
       item: invocation.text('item'),
       shiftDays: invocation.text('shift-days'),
     });

@@ -6,7 +6,7 @@
  */
 import { parseSym } from '@scs/protocol/core';
 import { UsageError } from '@scs/client/core';
-import { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR_PERCENT } from '@scs/client/sql';
+import { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR } from '@scs/client/sql';
 import { defineCommand, lacking, type InvocationOf, type Options } from '../../shell/command.ts';
 import { GENESIS_OPTIONS, KUBE_OPTIONS, portOf } from '../../shell/options.ts';
 import { askOptions, option, percentOption, QUESTIONS_OPTION } from '../../sql/options.ts';
@@ -20,7 +20,6 @@ const OPTIONS = {
     value: 'PERCENT',
     help: `the most of your budget to spend, likewise (default ${DEFAULT_CAP_PERCENT}%)`,
   },
-  'hide-noise': { help: 'give NULL for a number that is mostly noise; pandas and dashboards show no warnings' },
   port: { value: 'PORT', help: 'port on 127.0.0.1 (default: any free one)' },
   'password-file': {
     value: 'FILE',
@@ -28,7 +27,7 @@ const OPTIONS = {
   },
   within: {
     value: 'ERROR',
-    help: `the error that a question pays for, such as 2% (default: ${DEFAULT_ERROR_PERCENT}%, for at most ${DEFAULT_BUDGET_PERCENT}% of the budget)`,
+    help: `the error that a question pays for, such as 2% (default: ${DEFAULT_ERROR}, for at most ${DEFAULT_BUDGET_PERCENT}% of the budget)`,
   },
   ...QUESTIONS_OPTION,
   budget: { value: 'PERCENT', help: 'the share that each question spends, unless a client sets scs.budget' },
@@ -63,14 +62,13 @@ const run = async (invocation: ServeInvocation): Promise<void> => {
     port,
     caps,
     passwordFile: invocation.text('password-file'),
-    hidesNoise: invocation.flag('hide-noise'),
     defaultOf: lacking(invocation, 'bound').text,
     onListening: invocation.out,
   });
 };
 
 export const serve = defineCommand({
-  usage: 'kubectl symphony serve --keys FOLDER [--cap SYM] [--hide-noise] [--port PORT] [--password-file FILE]',
+  usage: 'kubectl symphony serve --keys FOLDER [--cap SYM] [--port PORT] [--password-file FILE]',
   about: `Listens on 127.0.0.1 and prints a connection string. Your keys stay in this process. Looking at tables, EXPLAIN and
 questions that were answered before are free. No statement can raise the caps, which count from the start.`,
   options: OPTIONS,

@@ -231,7 +231,7 @@ test('the library quotes an error in percent and a number of questions', async (
   const sql = 'SELECT sum(spend) FROM purchase';
   const { budget, tasks } = await scs.explain(sql, { within: '2%' });
   expect([budget.rho / budget.epochRho, tasks.length]).toEqual([expect.closeTo(0.1, 3), 2]);
-  expect((await scs.explain(sql, { questions: 200 })).budget.rho / budget.epochRho).toBeCloseTo(4 / 200, 3);
+  expect((await scs.explain(sql, { questions: 200 })).budget.rho / budget.epochRho).toBeCloseTo(2 / 200, 3);
   await expect(scs.explain('SELECT stddev(spend) FROM purchase', { within: '2%' })).rejects.toThrow('in percent');
   await expect(scs.explain(sql, { within: '200%' })).rejects.toThrow("a share such as '2%'");
 });

@@ -8,7 +8,7 @@ import {
   placedReport,
   placementOf,
   DEFAULT_BUDGET_PERCENT,
-  DEFAULT_ERROR_PERCENT,
+  DEFAULT_ERROR,
   explainLines,
   explanationOf,
   Session,
@@ -156,7 +156,7 @@ kubectl symphony sql -f report.sql --keys FOLDER
 kubectl symphony sql --check --catalogue FILE "SELECT ..."`,
   about: `Asks PostgreSQL's SQL about the tables of "kubectl symphony tables". All statements of a file are one Task and share one budget.
 Where bounds must be found, one small Task comes first. A question that was answered before is free.
-A question spends what an error of ${DEFAULT_ERROR_PERCENT}% takes, and at most ${DEFAULT_BUDGET_PERCENT}% of your budget.`,
+A question spends what an error of ${DEFAULT_ERROR} takes, and at most ${DEFAULT_BUDGET_PERCENT}% of your budget.`,
   options: OPTIONS,
   arguments: 1,
   run,

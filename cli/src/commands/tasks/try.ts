@@ -1,5 +1,5 @@
 /** `try` answers statements over local files or dummy data, beside the truth. */
-import { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR_PERCENT } from '@scs/client/sql';
+import { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR } from '@scs/client/sql';
 import { defineCommand } from '../../shell/command.ts';
 import { TRY_OPTIONS } from '../../try/options.ts';
 
@@ -10,7 +10,7 @@ kubectl symphony try [--catalogue FILE] "SELECT ..."`,
   about: `Answers on this machine as a group would, and shows the truth beside each number. It needs no cluster and no keys,
 changes no file, keeps no copy, and protects nothing. Without a statement it opens a prompt.
 Without --data it makes up dummy rows, for the tables of --catalogue or else of your group.
-A question spends what an error of ${DEFAULT_ERROR_PERCENT}% takes, and at most ${DEFAULT_BUDGET_PERCENT}% of your budget.`,
+A question spends what an error of ${DEFAULT_ERROR} takes, and at most ${DEFAULT_BUDGET_PERCENT}% of your budget.`,
   options: TRY_OPTIONS,
   arguments: 1,
   // Imported here, because help and completion must work where DuckDB is not installed.

@@ -492,3 +492,27 @@ test('K1: a Vault that keeps or raises its band shows nothing of how full it is'
     expect(decided(false)).toEqual(decided(true));
   }
 });
+
+const counting = (imports: number, reason = ''): VaultHealth => ({
+  ...health,
+  reason,
+  tables: { isChangeWaiting: false, unsupplied: {}, awaited: [], imports },
+});
+
+test.each([
+  [11, 4, undefined],
+  [11, 5, { ...offer, imports: 5, revision: 3 }],
+  [10, 5, undefined],
+])('under protocol version %i, a Vault with the import count %i stays Ready', (protocolVersion, count, register) => {
+  const registered = protocolVersion === 10 ? certified : { ...certified, imports: 4 };
+  const decision = decide({ protocolVersion, certified: registered, health: counting(count) });
+  expect([decision.status.state, decision.register]).toEqual(['Ready', register]);
+});
+
+test('while a source fails, the import count is registered, and new terms still wait', () => {
+  const former = { ...certified, sizeBand: 0, revision: 1, imports: 4 };
+  const registeredAt = (count: number) =>
+    decide({ protocolVersion: 11, certified: former, health: counting(count, 'SourceFailed') }).register;
+  expect(registeredAt(4)).toBeUndefined();
+  expect(registeredAt(5)).toEqual({ ...offer, sizeBand: 0, revision: 2, imports: 5 });
+});

@@ -17,7 +17,7 @@ import { diagnoseRetirement } from './retirement.ts';
 import { sourcesDigest } from './objects/source-objects.ts';
 import { endedText, journalCopied, optionalConditions, sourcesOf, waitingRequestsOf } from './vault-conditions.ts';
 import type { JudgedInput, VaultHealth, VaultInput } from './vault-input.ts';
-import { offerOf, sealedRules } from './vault-offer.ts';
+import { offerOf, sealedRules, withLatestImports } from './vault-offer.ts';
 import { readinessUnder } from './vault-readiness.ts';
 
 export interface VaultDecision {
@@ -69,14 +69,15 @@ const offerToRegister = (input: JudgedInput): VaultOffer | undefined => {
   const { vault, health, certified } = input;
   if (!health || vault.spec.retired) return undefined;
   const offer = offerOf(input, health, sealedRules(input), health.tables);
-  if (!health.ready || isLoading(health) || offer.revision === certified?.revision) return undefined;
-  return input.mastersReachable && vault.spec.enterprise === input.enterprise ? offer : undefined;
+  if (!health.ready || offer.revision === certified?.revision) return undefined;
+  if (!input.mastersReachable || vault.spec.enterprise !== input.enterprise) return undefined;
+  return isLoading(health) ? certified && withLatestImports(certified, offer) : offer;
 };
 
 /**
- * Whether the masters hold the Vault's present offer. This ignores changes of the encrypted rules
- * and of the columns that the Vault lacks, clamps or drops. Both only inform submitters, so a
- * Vault stays Ready while they are being registered.
+ * Whether the masters hold the Vault's present offer. This ignores changes of the encrypted rules,
+ * of the import count, and of the columns that the Vault lacks, clamps or drops. They only inform
+ * submitters, so a Vault stays Ready while they are being registered.
  */
 const isRegistered = (input: JudgedInput): boolean => {
   const { health, certified } = input;

@@ -26,10 +26,11 @@ export const withFields = (manifest: Manifest): VaultOffer['domains'] => {
 
 export type UnsuppliedByTable = Readonly<Record<string, string[] | undefined>>;
 
-/** The facts that a Vault's imports add to its offer, by table. */
+/** The facts that a Vault's imports add to its offer. The columns are by table. */
 export interface ImportedFacts {
   readonly unsupplied?: UnsuppliedByTable | undefined;
   readonly outside?: Readonly<Record<string, OutsideColumns | undefined>> | undefined;
+  readonly imports?: number | undefined;
 }
 
 export const importedFactsOf = (offer: VaultOffer | undefined): ImportedFacts => {
@@ -37,6 +38,7 @@ export const importedFactsOf = (offer: VaultOffer | undefined): ImportedFacts =>
   return {
     unsupplied: Object.fromEntries(domains.map(({ name, unsupplied }) => [name, unsupplied])),
     outside: Object.fromEntries(domains.map(({ name, outside }) => [name, outside])),
+    imports: offer?.imports,
   };
 };
 

@@ -1,6 +1,6 @@
 /** A Vault's offer: the part of its manifest that it registers with the masters (rules C5, N3). */
 import { versionHas } from '@scs/protocol/core';
-import type { VaultOffer } from '@scs/protocol/log';
+import type { VaultOffer, VaultRecord } from '@scs/protocol/log';
 import { permittedActors, VaultSpec, type Matching } from '@scs/protocol/resources';
 import { sameOffer, wholeMicroRho } from '@scs/protocol/rules';
 import { withFields, withImportedFacts, type ImportedFacts } from './offered-fields.ts';
@@ -24,7 +24,7 @@ export const sealedRules = ({ vault, health }: VaultInput): VaultOffer['rules'] 
  * The revision is the manifest's generation, so an older manifest cannot overwrite a newer one. An
  * offer takes the next revision if it differs for another reason:
  * - the Vault was removed, or recreated under the same name;
- * - an import changed its local attributes (S3);
+ * - an import changed its local attributes (S3) or its import count;
  * - somebody registered the Vault with a stolen key.
  */
 export const offerOf = (
@@ -37,6 +37,7 @@ export const offerOf = (
   const spec = VaultSpec.parse(vault.spec);
   const isOutdated = unenforced?.reason === 'VaultOutdated';
   const limits = publicLimits(spec);
+  const { imports } = imported;
   const offer = {
     vault: `${vault.metadata.namespace}/${vault.metadata.name}`,
     uid: vault.metadata.uid!,
@@ -51,6 +52,7 @@ export const offerOf = (
     journal: health.journal,
     ...(limits.length > 0 && { limits }),
     ...(health.charges && versionHas(protocolVersion, 'ownCharges') && { charges: [...health.charges] }),
+    ...(imports !== undefined && versionHas(protocolVersion, 'importCounts') && { imports }),
     ...(spec.attributes.length > 0 && { attributes: spec.attributes }),
     ...publicPrograms(spec),
     ...(spec.period && { period: spec.period }),
@@ -63,6 +65,19 @@ export const offerOf = (
   const keepsRevision = certified === undefined || (certified.removedAt === undefined && sameOffer(certified, offer));
   return { ...offer, revision: Math.max(vault.metadata.generation ?? 0, offer.revision + (keepsRevision ? 0 : 1)) };
 };
+
+/**
+ * Returns the registered offer with the import count of `latest`, if that differs. New terms wait for their sources,
+ * and a source can fail for days while others import. Stored answers must not pass for current meanwhile.
+ */
+export const withLatestImports = (certified: VaultRecord, latest: VaultOffer): VaultOffer | undefined => {
+  const { registeredAt: _at, removedAt, away: _away, uncounted: _uncounted, ...offer } = certified;
+  const { uid, imports, journal, charges } = latest;
+  if (removedAt !== undefined || uid !== offer.uid || imports === undefined || imports === offer.imports)
+    return undefined;
+  return { ...offer, imports, journal, ...(charges && { charges }), revision: offer.revision + 1 };
+};
+
 /** An offer names `neutralHost` only if it is set. */
 const publicMatching = ({ neutralHost, ...lists }: Matching): Matching =>
   neutralHost ? { ...lists, neutralHost } : lists;

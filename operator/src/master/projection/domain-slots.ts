@@ -47,6 +47,7 @@ const rowOf = (state: State, domain: string, policy: Policy, { vault, serves, lo
     ...(fields && { fields }),
     ...(unsupplied && { unsupplied }),
     ...(outside && { outside }),
+    ...(offer.imports !== undefined && { imports: offer.imports }),
     active: isActiveEnterprise(state, offer.enterprise, policy),
     actors: offer.actors,
     programs: [offer.programs ?? []].flat(),

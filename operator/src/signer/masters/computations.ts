@@ -14,7 +14,9 @@ interface Printing extends Pick<ReadingOptions, 'parts' | 'keys'> {
 }
 
 const print = async ({ proof, parts, keys, genesis, askedAt }: Printing) => {
-  const answer = await readResult(proof, { parts, keys, findGenesis: () => Promise.resolve(genesis) });
+  const read = await readResult(proof, { parts, keys, findGenesis: () => Promise.resolve(genesis) });
+  // A program reads the Secret, and would take noise for a fact.
+  const answer = read.kind === 'table' ? { ...read, answer: { ...read.answer, hidesNoise: true } } : read;
   const fileIn = async (format: 'json' | 'csv') => resultFileOf(answer, { format, notesFor: 'signer' }, askedAt);
   const { json, notes } = await fileIn('json');
   // Some models cannot be printed as a table. They throw a `Usage` error, and get no CSV file.

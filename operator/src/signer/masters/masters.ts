@@ -1,7 +1,9 @@
 /** The reconciler's port to the masters' cluster, and to the submitter's keys. */
 import { rulesInForce } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
+import { importCountsOf, readImportCounts, type ImportCount } from '@scs/client/results';
 import type { TaskProof } from '@scs/client/tasks';
+import { tablesUsed } from '@scs/protocol/plan';
 import type { Task } from '@scs/protocol/resources';
 import { coverageFrom, coverageOf, type Coverage, type TaskRecord } from '@scs/protocol/task';
 import type { AppliedTask } from '../applied-task.ts';
@@ -21,6 +23,7 @@ export interface VerifiedAnswer {
   readonly isFinal: boolean;
   readonly coverage: Coverage | undefined;
   readonly microRho: number;
+  readonly imports?: NonNullable<Step['answer']>['imports'];
   /** The budget now, if the masters show it. */
   readonly budget: Budget | undefined;
 }
@@ -47,6 +50,8 @@ export interface Masters {
   answer(step: Step): Promise<VerifiedAnswer>;
   /** Whether it is certified that this Task's result can no longer change. */
   isFinal(step: SignedName): Promise<boolean>;
+  /** The present import counts of these Domains' Vaults. They are the word of a single master. */
+  importCounts(domains: readonly string[]): Promise<readonly ImportCount[]>;
   /** The masters cancel a Task that is deleted while it runs. */
   delete(signed: Task): Promise<void>;
 }
@@ -68,6 +73,15 @@ const proofsOf = (group: GroupClient, step: Step): Promise<TaskProof[]> =>
 const areFinal = async (group: GroupClient, proofs: readonly TaskProof[]): Promise<boolean> =>
   (await Promise.all(proofs.map((proof) => isFinal(group, proof)))).every(Boolean);
 
+/** An import between a fit's rounds is missing from the first, so that one counts. */
+const importsOf = (proofs: readonly TaskProof[]): VerifiedAnswer['imports'] => {
+  const records = proofs.map((proof) => recordsOf(proof)[0]!);
+  const domains = records.flatMap(({ plan, parts }) =>
+    parts.flatMap(({ vault }) => tablesUsed(plan!, vault).slice(0, 1)),
+  );
+  return { domains: [...new Set(domains)], importCounts: records.flatMap(importCountsOf) };
+};
+
 const verifiedAnswer = async (group: GroupClient, step: Step): Promise<VerifiedAnswer> => {
   const proofs = await proofsOf(group, step);
   const proof = proofs.at(-1)!;
@@ -78,6 +92,7 @@ const verifiedAnswer = async (group: GroupClient, step: Step): Promise<VerifiedA
     signed: proof.training?.parent ?? proof.task,
     isFinal: await areFinal(group, proofs),
     coverage: coverageOf(last),
+    imports: importsOf(proofs),
     microRho: records.reduce((sum, { plan }) => sum + Number(plan!.microRho), 0),
     budget: step.answer ? undefined : await budgetAfter(group, last),
   };
@@ -109,5 +124,6 @@ export const mastersOf = (group: GroupClient): Masters => ({
   cancellation: (step) => certifiedCancellation(group, step),
   answer: (step) => verifiedAnswer(group, step),
   isFinal: async (step) => isFinal(group, await verifiedProof(group, step)),
+  importCounts: (domains) => readImportCounts(group.kube, domains),
   delete: (signed) => group.kube.deleteTask(signed),
 });

@@ -161,3 +161,19 @@ test.for([
     expect(await sign({ maxMicroRho })).toMatchObject({ answers: false });
   },
 );
+
+test("the Secret has a number's interval, but not the number, if that is mostly noise", async () => {
+  const people = 'count(DISTINCT subject)';
+  const { served, masters, sign } = await setUp({
+    sql: `SELECT ${people} AS people, ${people} - 410 AS surplus FROM retail.purchase`,
+  });
+  const step = await sign();
+  await served.complete(step);
+  const { files } = (await masters.answer(step)).answer;
+  expect(JSON.parse(files['result.json']!).statements[0].rows).toMatchObject([
+    { people: { value: expect.any(Number) }, surplus: { value: null, mostlyNoise: true, low: expect.any(Number) } },
+  ]);
+  const [heads, fields] = files['result.csv']!.split('\n').map((line) => line.split(','));
+  const isFilled = (head: string): boolean => fields![heads!.indexOf(head)] !== '';
+  expect(['people', 'surplus', 'surplus_low'].map(isFilled)).toEqual([true, false, true]);
+});

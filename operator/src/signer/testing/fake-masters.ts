@@ -1,5 +1,6 @@
 /** Masters whose Tasks a test moves on. Like the real ones, they admit each signature once. */
 import { ScsError } from '@scs/client/core';
+import type { ImportCount } from '@scs/client/results';
 import { API_VERSION, type Task, type TaskStatus } from '@scs/protocol/resources';
 import { coverageFrom } from '@scs/protocol/task';
 import { aTask } from '@scs/protocol/testing/task.ts';
@@ -57,6 +58,8 @@ export class FakeMasters implements Masters {
   planWarnings: Warning[] = [];
   warnings: Warning[] = [];
   coverage = coverageFrom(3, []);
+  /** The import count of the only Vault. */
+  imports: number | undefined;
   /** The failures that have a certificate, by their Task's name. */
   readonly certified = new Map<string, Omit<Failure, 'atMs'>>();
   /** One master shows these statuses in place of the true ones. */
@@ -174,7 +177,25 @@ export class FakeMasters implements Masters {
     if (!signed.status?.result || this.lies.has(step.name)) throw new ScsError('ResultUnverified', 'It fails.');
     const answer = { files: { 'result.csv': signed.status.state!, task: step.name }, warnings: this.warnings };
     const isFinal = await this.isFinal(step);
-    return { signed, answer, isFinal, coverage: this.coverage, microRho: step.microRho, budget: this.budget() };
+    const imports = { domains: ['retail.purchase'], importCounts: this.#importCounts() };
+    return {
+      signed,
+      answer,
+      isFinal,
+      imports,
+      coverage: this.coverage,
+      microRho: step.microRho,
+      budget: this.budget(),
+    };
+  }
+
+  async importCounts(): Promise<ImportCount[]> {
+    this.onRequest('importCounts');
+    return this.#importCounts();
+  }
+
+  #importCounts(): ImportCount[] {
+    return [{ vault: 'alder/shoppers', imports: this.imports }];
   }
 
   async isFinal({ name }: Pick<Step, 'name'>): Promise<boolean> {

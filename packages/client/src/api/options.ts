@@ -49,7 +49,7 @@ export interface AskOptions extends WaitOptions {
   readonly waitForApproval?: boolean | undefined;
   /**
    * The privacy budget to spend, in percent of yours. By default, a question spends enough for an
-   * error of 5 %, but at most 10 % of your budget.
+   * error of 5 to 8 %, but at most 10 % of your budget.
    */
   readonly budget?: number | undefined;
   /** In place of `budget`: the epsilon of the whole report in each Vault, such as '0.5'. */
@@ -61,7 +61,7 @@ export interface AskOptions extends WaitOptions {
   readonly within?: number | `${number}%` | undefined;
   /**
    * The number of questions that your remaining budget must serve. This question then takes at most
-   * four times an equal share, and is refused if that is too little for a useful answer.
+   * twice an equal share, and is refused if that is too little for a useful answer.
    */
   readonly questions?: number | undefined;
   /** The most that one person adds to a sum, by the name of the sum or of its column. */

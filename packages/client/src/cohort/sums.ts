@@ -4,7 +4,7 @@
  * (`reach`) is 50. Its square runs from 0 to 2,500, and is centred at 1,250 (`middleOfSquares`).
  */
 import { noteOf, quoteIdentifier, type Note } from '@scs/protocol/core';
-import { levelsOf, releasedSum, withoutFaintCells } from '@scs/statistics/answer';
+import { isShownBySum, levelsOf, releasedSum, withoutFaintCells } from '@scs/statistics/answer';
 import { centringOf } from '@scs/planner/formats';
 import { decimalText, minusText, type RowColumn } from '@scs/planner';
 import type { CohortGroup, ReleasedSum } from '@scs/statistics/cohort';
@@ -69,7 +69,8 @@ export const sumsIn = (answered: AnsweredStatement, group: { readonly value: str
   const { sums } = withoutFaintCells(answer, levelsOf(answer));
   const { cell, cellCount } = locateCell(answered, group.value);
   const people = sums[0]!.values[cell];
-  if (!people) return null;
+  // A study's figures divide by the group's size, so a clear sum alone does not show a group.
+  if (!people || isShownBySum(answer, cell)) return null;
   const measures = answered.statement.columns.flatMap((column) => column.measures);
   return measures.map(({ measure }) => {
     const { statistic, divisor = 1 } = measure;

@@ -5,3 +5,6 @@ export { checkFitFormat, FIT_FORMATS, fitJson, onnxOfFit, printFit, type FitForm
 export { cardOfResult } from '../printing/print-model.ts';
 export { readResult, type ReadingOptions } from '../printing/read-result.ts';
 export { printResult, resultFileOf } from '../printing/print-result.ts';
+export { importCountsOf, type ImportCount } from '../result/facts.ts';
+export { modelImportNotes, readImportCounts } from '../sql/later-imports.ts';
+export { laterImports } from '../sql/asking/stored/validity.ts';

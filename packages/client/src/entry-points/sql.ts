@@ -18,7 +18,7 @@ export { ask, findBounds } from '../sql/asking/ask.ts';
 export { trimmedAnswer, type PostProcessor } from '../sql/asking/post-processor.ts';
 export { PLAN_CHANGED } from '../sql/asking/next-step.ts';
 export { needsEarlierTasks } from '../sql/asking/preparation.ts';
-export { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR_PERCENT, termsOf, vaultsOption } from '../sql/asking/budget-request.ts';
+export { DEFAULT_BUDGET_PERCENT, DEFAULT_ERROR, termsOf, vaultsOption } from '../sql/asking/budget-request.ts';
 export { takesBound, type Setting } from '../sql/asking/bounds/sum-bound.ts';
 export { releaseOf } from '../sql/asking/cluster-runner.ts';
 export { lastingNotes, withObstacleNoted, withoutThreshold, type Quote } from '../sql/quote/quote.ts';

@@ -29,4 +29,4 @@ export { signNextTask, type NextTask } from '../submit/next-task.ts';
 export { audienceEpsilon, createAudience, quoteAudience } from '../submit/audience.ts';
 export { readOrAssume, viewOf } from '../offers/group-view.ts';
 export { PLACEHOLDER_SUBMITTER } from '../sql/quote/quote.ts';
-export { canonicalSpec } from '../task/short-form.ts';
+export { canonicalSpec, isLongForm } from '../task/short-form.ts';

@@ -8,6 +8,7 @@ import { fitOfRows, withNewestMethod, type PlannedFit, type PlannedRows } from '
 import type { FitOptions } from '../api/options.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
 import { withRulesOn } from '../permissions/ruled-quote.ts';
+import { withLaterImports } from '../sql/later-imports.ts';
 import { openProof } from '../result/open-proof.ts';
 import { readProof } from '../result/proof.ts';
 import { runTask, type Connection } from '../sql/asking/cluster-runner.ts';
@@ -85,5 +86,6 @@ export const fitInGroup = async (
   if (storedIn === undefined) await runTask({ manifest, notes, onCreate }, connection, quoteContext.policy);
   else await waitForResult(await kube.task(storedIn), connection);
   const proof = await readProof(kube, storedIn ?? name, signal);
-  return fitOfProof(proof, await openProof(proof, keys), storedIn !== undefined);
+  const answer = fitOfProof(proof, await openProof(proof, keys), storedIn !== undefined);
+  return storedIn === undefined ? answer : withLaterImports(answer, quoteContext.vaults);
 };

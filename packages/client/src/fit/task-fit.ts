@@ -8,7 +8,7 @@ import { vaultChoiceText, type Task } from '@scs/protocol/resources';
 import { coverageOf, decodeEnvelope, unansweredWarning, type TaskRecord } from '@scs/protocol/task';
 import { statisticsUnder } from '@scs/statistics/fit';
 import { ScsError } from '../errors.ts';
-import { taskFactsOf } from '../result/facts.ts';
+import { importCountsOf, taskFactsOf } from '../result/facts.ts';
 import type { OpenedProof } from '../result/open-proof.ts';
 import type { TaskProof } from '../result/proof.ts';
 import { coverageOfRounds, outageWarning, recordsOfRounds, roundsSpentInVain } from '../result/rounds.ts';
@@ -105,6 +105,8 @@ export const fitOfProof = (
       {
         ...taskFactsOf(parentTask(proof), record, result),
         coverage: coverageOfRounds(rounds),
+        // An import between the rounds is missing from the first.
+        importCounts: rounds[0] && importCountsOf(rounds[0]),
         privacyLoss: { ...privacyLoss(spending), vaults },
         purpose: 'answer',
         stored,

@@ -37,18 +37,19 @@ const tableFormat = (given: FitFormat, task?: TaskProof['task']): (typeof FORMAT
 
 const printTraining = (
   printer: Printer,
-  { proof, result }: Extract<TaskAnswer, { kind: 'training' }>,
+  { proof, result, notes = [] }: Extract<TaskAnswer, { kind: 'training' }>,
   options: PrintingOptions,
 ): void => {
   const { format } = options;
   if (format === 'csv') throw new UsageError('A model is no table. Use -o text, json, model or onnx.');
+  for (const { text } of notes) printer.err(text);
   const record = tryDecodeTaskRecord(proof.bundle.task);
   if (record && isPilot(record)) {
-    showModel(printer, format, proof, result, options, [OF_PILOT]);
+    showModel(printer, format, proof, result, options, [...notes, OF_PILOT]);
     return printer.err(OF_PILOT.text);
   }
   const isProvisional = proof.task.status?.result?.provisional;
-  showModel(printer, format, proof, result, options, isProvisional ? [PROVISIONAL] : []);
+  showModel(printer, format, proof, result, options, isProvisional ? [...notes, PROVISIONAL] : notes);
   if (isProvisional && format === 'text') printer.out(PROVISIONAL.text);
 };
 

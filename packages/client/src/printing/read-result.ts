@@ -7,7 +7,9 @@ import { ScsError } from '../errors.ts';
 import type { FitAnswer } from '../fit/answer.ts';
 import { lookalikeOf } from '../fit/joined/answer.ts';
 import { fitOfProof } from '../fit/task-fit.ts';
+import { modelImportNotes, withPresentImports } from '../sql/later-imports.ts';
 import type { TaskProof } from '../result/proof.ts';
+import type { Settings } from '../settings.ts';
 import { queryAnswer } from '../spec-query/answer.ts';
 import { releaseOf } from '../sql/asking/cluster-runner.ts';
 import type { ReleasedTask } from '../sql/asking/runner.ts';
@@ -26,6 +28,8 @@ export interface ReadingOptions {
   readonly parts?: AnswerParts | undefined;
   /** It is called only if the genesis' catalogue is needed. */
   readonly findGenesis: () => Promise<Genesis | undefined>;
+  /** Set for a Task in a cluster. The answer then says whether its Vaults have imported records since. */
+  readonly cluster?: Settings | undefined;
 }
 
 /** The result of a Task that only found keys or bounds for another. */
@@ -39,7 +43,12 @@ export interface Findings {
 export type TaskAnswer =
   | { readonly kind: 'table'; readonly proof: TaskProof; readonly answer: PrintableAnswer }
   | { readonly kind: 'fit'; readonly fit: FitAnswer }
-  | { readonly kind: 'training'; readonly proof: TaskProof; readonly result: TaskResult }
+  | {
+      readonly kind: 'training';
+      readonly proof: TaskProof;
+      readonly result: TaskResult;
+      readonly notes?: readonly Note[];
+    }
   | Findings;
 
 /** A result carries its catalogue, unless it is the one in the genesis. */
@@ -74,8 +83,7 @@ const readReport = async (proof: TaskProof, release: ReleasedTask, options: Read
   return fit ? { kind: 'fit', fit } : { kind: 'table', proof, answer };
 };
 
-/** Throws ScsError. */
-export const readResult = async (proof: TaskProof, options: ReadingOptions): Promise<TaskAnswer> => {
+const openResult = async (proof: TaskProof, options: ReadingOptions): Promise<TaskAnswer> => {
   const { keys, parts, findGenesis } = options;
   if (parts) return { kind: 'table', proof, answer: await answerOfParts(parts, keys, findGenesis) };
   const { task, bundle } = proof;
@@ -88,4 +96,14 @@ export const readResult = async (proof: TaskProof, options: ReadingOptions): Pro
   const catalogue = result.measures && (await catalogueFor(proof, options));
   const answer = queryAnswer(task, tryDecodeTaskRecord(bundle.task), result, catalogue, faultNotes);
   return { kind: 'table', proof, answer };
+};
+
+/** Throws ScsError. */
+export const readResult = async (proof: TaskProof, options: ReadingOptions): Promise<TaskAnswer> => {
+  const { cluster } = options;
+  const read = await openResult(proof, options);
+  if (cluster && read.kind === 'table') return { ...read, answer: await withPresentImports(read.answer, cluster) };
+  if (cluster && read.kind === 'fit') return { ...read, fit: await withPresentImports(read.fit, cluster) };
+  if (cluster && read.kind === 'training') return { ...read, notes: await modelImportNotes(proof, cluster) };
+  return read;
 };

@@ -1,5 +1,5 @@
 /** The context of a result's numbers: its plan, the Vaults that it covers, and its privacy loss. */
-import { spendingOf, type Plan } from '@scs/protocol/plan';
+import { hasClearSums, spendingOf, type Plan } from '@scs/protocol/plan';
 import { privacyLoss, type PrivacyLoss } from '@scs/protocol/privacy';
 import { vaultChoiceText, type Task } from '@scs/protocol/resources';
 import { coverageOf, unansweredWarning, type Coverage, type TaskRecord, type TaskResult } from '@scs/protocol/task';
@@ -33,6 +33,16 @@ export const factsOf = (record: TaskRecord | undefined, result: TaskResult): Res
   };
 };
 
+/** A Vault's import count, as a Task's record or a Domain has it. A group of protocol version 10 has none. */
+export interface ImportCount {
+  readonly vault: string;
+  readonly imports?: number | undefined;
+}
+
+/** The counts that the Vaults behind a result have signed for their snapshots. */
+export const importCountsOf = ({ parts, survivors = [] }: TaskRecord): ImportCount[] =>
+  parts.filter(({ vault }) => survivors.includes(vault)).map(({ vault, imports }) => ({ vault, imports }));
+
 /** An answer gives these facts about each Task behind it. */
 export interface TaskFacts extends Omit<ResultFacts, 'plan' | 'unconfirmed' | 'notes'> {
   readonly task: string;
@@ -45,6 +55,11 @@ export interface TaskFacts extends Omit<ResultFacts, 'plan' | 'unconfirmed' | 'n
   /** True while the result can still be challenged. */
   readonly provisional?: boolean | undefined;
   readonly warning?: string | undefined;
+  readonly importCounts?: readonly ImportCount[] | undefined;
+  /** Set on a stored result, if nobody can tell whether its Vaults have imported records since. */
+  readonly mayBeOutdated?: boolean | undefined;
+  /** Whether a cell may be shown for its sum. This marks the reports of protocol version 11 and later. */
+  readonly showsClearSums?: boolean | undefined;
 }
 
 export const taskFactsOf = (
@@ -58,6 +73,7 @@ export const taskFactsOf = (
     createdAt: new Date((record ?? status)?.history?.[0]?.time ?? 0),
     epsilon: plan?.epsilon ?? result.epsilon,
     vaults: result.vaults,
+    ...(hasClearSums(plan) && { showsClearSums: true }),
     chosen,
     coverage,
     privacyLoss: loss,
@@ -65,5 +81,6 @@ export const taskFactsOf = (
     provisional: status?.result?.provisional && !record?.profile,
     profile: record?.profile,
     warning: unconfirmed,
+    importCounts: record && importCountsOf(record),
   };
 };

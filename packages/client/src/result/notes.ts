@@ -4,6 +4,10 @@ import { PILOT_CAVEAT } from '@scs/protocol/governance';
 import { coverageWarning, type Coverage } from '@scs/protocol/task';
 
 export const PROVISIONAL = noteOf('provisional-result', 'Provisional: the challenge window is still open.');
+export const IMPORTS_UNKNOWN = noteOf(
+  'imports-unknown',
+  'It is not known whether the Vaults have imported records since this answer.',
+);
 export const OF_PILOT = noteOf('pilot-group', PILOT_CAVEAT);
 
 export const aboutLacking = ({ missing = [], unsupplied = [] }: Partial<Coverage> = {}): NoteSubject => ({

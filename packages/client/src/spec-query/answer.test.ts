@@ -49,6 +49,20 @@ test('JSON for scripts', () => {
   });
 });
 
+test("the signer's files leave out a count that is mostly noise, which is not suppressed", () => {
+  const { files } = answerTo(
+    result([
+      { label: 'a', count: -1n },
+      { label: 'b', count: 400n },
+    ]),
+  );
+  expect(JSON.parse(files!.json(true)).cells).toEqual([
+    { label: 'a', count: null },
+    { label: 'b', count: 400 },
+  ]);
+  expect(files!.csv(true)).toMatch(/\na,count,subjects,,0,\d+,false,.*mostly noise\nb,count,subjects,400,/);
+});
+
 test('B7: sums, means and quantiles stand beside the counts', () => {
   const measured = result(
     [

@@ -258,6 +258,9 @@ export const queryAnswer = (
     warnings: resultWarnings(result, facts),
     tables: contents.map((content) => ({ ...content, sql: '', bounds: [], tasks })),
     tasks,
-    files: { json: () => resultJson(result, catalogue, facts), csv: () => resultCsv(result, catalogue, facts) },
+    files: {
+      json: (hidesNoise) => resultJson(result, catalogue, facts, hidesNoise),
+      csv: (hidesNoise) => resultCsv(result, catalogue, facts, hidesNoise),
+    },
   };
 };

@@ -55,7 +55,12 @@ const vectorRows = (result: TaskResult, plan: Plan | undefined): Row[] => {
   }));
 };
 
-export const resultCsv = (result: TaskResult, catalogue?: Catalogue, { plan, coverage }: ResultFacts = {}): string => {
+export const resultCsv = (
+  result: TaskResult,
+  catalogue?: Catalogue,
+  { plan, coverage }: ResultFacts = {},
+  hidesNoise = false,
+): string => {
   const coverageFields = [
     result.vaults,
     coverage?.total,
@@ -66,7 +71,7 @@ export const resultCsv = (result: TaskResult, catalogue?: Catalogue, { plan, cov
     const notes = [mostlyNoise && 'mostly noise', note].filter(Boolean).join('; ');
     return [
       ...names.map(textField),
-      value,
+      hidesNoise && mostlyNoise ? '' : value,
       low,
       high,
       value === undefined,

@@ -5,20 +5,21 @@ import type { Plan } from '@scs/protocol/plan';
 import type { TaskResult } from '@scs/protocol/task';
 import type { ResultFacts } from '../result/facts.ts';
 import { countHalfWidth, vectorHalfWidth } from './interval.ts';
-import { displayMeasure, measureName, measureWords } from './measures.ts';
+import { displayCount, displayMeasure, measureName, measureWords } from './measures.ts';
 import { clippingNote, vectorSums } from './vector.ts';
 import { resultWarnings } from './warnings.ts';
 
-const vectorJson = (result: TaskResult, plan?: Plan): object | undefined => {
+const vectorJson = (result: TaskResult, plan: Plan | undefined, hidesNoise: boolean): object | undefined => {
   const { vector } = result;
   if (!vector) return undefined;
   const intervals = vectorSums(result, plan).map(({ low, high, mostlyNoise }) =>
     low === undefined ? null : { from: Number(low), to: Number(high), mostlyNoise },
   );
+  const isHidden = (place: number): boolean => hidesNoise && intervals[place]?.mostlyNoise === true;
   return {
     names: vector.names,
     ...(vector.values
-      ? { values: vector.values.map((value) => (value === null ? null : Number(value))), intervals }
+      ? { values: vector.values.map((value, i) => (value === null || isHidden(i) ? null : Number(value))), intervals }
       : { suppressed: true }),
     bound: vector.bound,
     halfWidth95: vectorHalfWidth(vector, result),
@@ -26,18 +27,29 @@ const vectorJson = (result: TaskResult, plan?: Plan): object | undefined => {
   };
 };
 
-const cellJson = (result: TaskResult, cell: TaskResult['cells'][number], catalogue: Catalogue | undefined): object => {
+const cellJson = (
+  result: TaskResult,
+  cell: TaskResult['cells'][number],
+  catalogue: Catalogue | undefined,
+  hidesNoise: boolean,
+): object => {
   const { label, count } = cell;
   if (count === undefined) return { label, suppressed: true };
-  const measures = (result.measures ?? []).map((measure, measureIndex) => ({
-    measure: measureName(measure),
-    ...measureWords(measure, catalogue),
-    ...displayMeasure(result, cell, measureIndex),
-  }));
-  return { label, count: Number(count), ...(measures.length > 0 && { measures }) };
+  const measures = (result.measures ?? []).map((measure, measureIndex) => {
+    const shown = displayMeasure(result, cell, measureIndex);
+    const hidden = hidesNoise && shown.mostlyNoise && { value: null };
+    return { measure: measureName(measure), ...measureWords(measure, catalogue), ...shown, ...hidden };
+  });
+  const isCountHidden = hidesNoise && displayCount(result, count).mostlyNoise;
+  return { label, count: isCountHidden ? null : Number(count), ...(measures.length > 0 && { measures }) };
 };
 
-export const resultJson = (result: TaskResult, catalogue?: Catalogue, facts: ResultFacts = {}): string => {
+export const resultJson = (
+  result: TaskResult,
+  catalogue?: Catalogue,
+  facts: ResultFacts = {},
+  hidesNoise = false,
+): string => {
   const warnings = textsOf(resultWarnings(result, facts));
   return JSON.stringify(
     {
@@ -51,8 +63,8 @@ export const resultJson = (result: TaskResult, catalogue?: Catalogue, facts: Res
       epsilon: formatEpsilon(result.epsilon),
       privacyLoss: facts.privacyLoss,
       halfWidth95: countHalfWidth(result),
-      cells: result.cells.map((cell) => cellJson(result, cell, catalogue)),
-      vector: vectorJson(result, facts.plan),
+      cells: result.cells.map((cell) => cellJson(result, cell, catalogue, hidesNoise)),
+      vector: vectorJson(result, facts.plan, hidesNoise),
     },
     null,
     2,

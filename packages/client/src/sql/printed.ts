@@ -17,6 +17,7 @@ import type { PrintableAnswer } from './output/printable-answer.ts';
 const Interval = z.object({ low: extendedNumber.catch(-Infinity), high: extendedNumber.catch(Infinity) });
 const Value = z.object({
   text: z.string().nullable(),
+  raw: z.string().optional(),
   interval: Interval.extend({ unbiased: Interval.optional() }).optional(),
   mostlyNoise: z.boolean().optional(),
   mayBeBiased: z.boolean().optional(),

@@ -51,6 +51,12 @@ describe('paying', () => {
     ).toEqual([[3, undefined], [3, undefined], ...SITES.map((site) => [1, [site]])]);
   });
 
+  test('only steps that an earlier run paid for may be outdated', async () => {
+    const { run } = await aGroup();
+    expect((await run(FLOW)).laterImports).toEqual([]);
+    expect((await run(BOTH)).laterImports).toMatchObject([{ code: 'imports-unknown', severity: 'info' }]);
+  });
+
   test('two steps that ask the same are paid once', async () => {
     const { group, run } = await aGroup();
     const { result } = await run(studyOf('crude', 'crude').replace(/(crude:[^]*)crude:/, '$1again:'));

@@ -4,7 +4,7 @@
  * interrupted goes on where it stopped. All methods throw ScsError.
  */
 import { randomBytes } from 'node:crypto';
-import { formatSym, mention, msg, parseSym } from '@scs/protocol/core';
+import { formatSym, mention, msg, noteOf, parseSym, someOf, type Note } from '@scs/protocol/core';
 import { budgetPeriod } from '@scs/protocol/governance';
 import type { Task } from '@scs/protocol/resources';
 import { MAX_PARENT_NAME } from '@scs/protocol/task';
@@ -18,9 +18,13 @@ import { connect, type KubeAccess } from '../kube/client.ts';
 import { withRetries } from '../kube/outage.ts';
 import { pinned } from '../kube/pinned.ts';
 import { ownRulesIn } from '../permissions/own-rules.ts';
+import { importCountsOf, type ImportCount } from '../result/facts.ts';
+import { IMPORTS_UNKNOWN } from '../result/notes.ts';
+import { recordsOfRounds } from '../result/rounds.ts';
 import { readProof, type TaskProof } from '../result/proof.ts';
 import { Session } from '../session.ts';
 import { chainUrlOf, keysIfGiven, keysOf, withTexts, type Settings } from '../settings.ts';
+import { laterImports } from '../sql/asking/stored/validity.ts';
 import { waitForResult } from '../sql/asking/waiting.ts';
 import { isWrong } from '../sql/wrong-answers.ts';
 import { lockedBy } from '../task/locked-fees.ts';
@@ -71,6 +75,8 @@ interface StudyOptions extends Pick<WaitOptions, 'onProgress'>, Pick<KeyFolders,
 export interface FinishedStudy extends Pick<SavedRuns, 'proofs'> {
   readonly result: StudyResult;
   readonly record: StudyRecord;
+  /** On the steps that earlier runs paid for. The report lacks them, because it must follow from its folder. */
+  readonly laterImports: readonly Note[];
 }
 
 /**
@@ -86,6 +92,16 @@ const paymentRank = ({ step: { kind } }: StepQuote): number => {
 /** The runs that answer a step, or will. */
 const answeringRuns = ({ study, runs }: Standing): Run[] =>
   study.steps.flatMap((step) => sitesAsked(study, step).flatMap((site) => answeringRun(study, step, site, runs) ?? []));
+
+/** A study's Tasks are many, so one note covers them all. */
+const laterImportNotes = (proofs: readonly TaskProof[], later: readonly ImportCount[]): Note[] => {
+  const importCounts = proofs.flatMap((proof) => recordsOfRounds(proof).flatMap(importCountsOf));
+  const { imported, unknown } = laterImports({ importCounts }, later);
+  if (imported.length === 0) return unknown.length > 0 ? [IMPORTS_UNKNOWN] : [];
+  const sites = [...new Set(imported)];
+  const text = `Vaults have imported records since steps of this study were answered: ${someOf(sites, 3)}. A study with another name asks again.`;
+  return [noteOf('outdated-result', text, { sites })];
+};
 
 const HOW_TO_RESUME = 'Finished steps are kept, and the same command goes on from here.';
 
@@ -125,7 +141,15 @@ export class GroupStudy {
     await this.#options.onQuote?.(quote);
     const runs = await this.#payOrders(standing, quote, folders);
     const finished = await this.#finished(standing.study, runs, folders);
-    return { ...finished, result: { ...finished.result, budgetPeriod: budgetPeriod(quote.context.policy) } };
+    const reused = answeringRuns({ ...standing, runs: quote.runs }).map(({ task }) => finished.proofs.get(task));
+    return {
+      ...finished,
+      result: { ...finished.result, budgetPeriod: budgetPeriod(quote.context.policy) },
+      laterImports: laterImportNotes(
+        reused.filter((proof) => proof !== undefined),
+        quote.context.vaults,
+      ),
+    };
   }
 
   /** Pays one order after another, as long as the rest fits into the total. Returns all runs. */
@@ -149,7 +173,7 @@ export class GroupStudy {
     return runs;
   }
 
-  async #finished(study: PlannedStudy, runs: Run[], folders: KeyFolders): Promise<FinishedStudy> {
+  async #finished(study: PlannedStudy, runs: Run[], folders: KeyFolders): Promise<Omit<FinishedStudy, 'laterImports'>> {
     const used: TaskProof[] = [];
     for (const { task } of study.steps.flatMap((step) => runsAnswering(study, step, runs)))
       used.push(await this.#proofOf(task));

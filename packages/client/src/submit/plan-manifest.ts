@@ -313,7 +313,7 @@ const reportRequestOf = ({ manifest, options, rules }: Planning, spec: TaskSpec,
   if (rhoFor(asked) > rhoFor(maximum)) refuse({ code: 'EpsilonAboveMaximum', asked, maximum });
   if (typeof within === 'number')
     throw new UsageError(msg`With a manifest, ${mention('within')} takes a share, such as 5%.`);
-  // A long form without a quorum has the default, and in a join that stands for all.
+  // Release 8 stored its default in each Task without a quorum, and in a join that stands for all.
   const asksAll = manifest.asksAll || (join !== undefined && spec.coordination.quorum === DEFAULT_QUORUM);
   return { ...requestOf({ manifest, options }, spec, asksAll), within, questions, bounds: Object.fromEntries(bounds) };
 };

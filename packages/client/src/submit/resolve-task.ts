@@ -28,6 +28,7 @@ import {
   spendingOf,
   storedPlan,
   trainingOf,
+  withClearSums,
   withRecordCap,
   type NoiseShares,
   type Plan,
@@ -138,7 +139,7 @@ const resolvePlan = (spec: TaskSpec, genesis: Genesis, own: OwnAttributesOf): { 
   if (!resolution.ok) return refuse(resolution.rejection);
   const priced = withPriceFactor(resolution.value.plan);
   return {
-    plan: withRecordCap(priced),
+    plan: withClearSums(withRecordCap(priced)),
     deprecations: resolution.value.warnings.map((text) => noteOf('attribute-deprecated', text)),
   };
 };

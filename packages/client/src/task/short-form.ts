@@ -1,10 +1,10 @@
 /**
  * A manifest with SQL may leave out its class, usage, budget, minimum and fee limit. This is the
  * short form, which has the defaults of the commands `sql`, `fit` and `audience`. The long form
- * states all five, and its default quorum is 2.
+ * states all five. In both, the default quorum is `all`.
  */
 import * as z from 'zod';
-import { BUDGET_PERCENT, DEFAULT_QUORUM } from '@scs/protocol/resources';
+import { BUDGET_PERCENT } from '@scs/protocol/resources';
 import { onlyPredicts } from '@scs/protocol/plan';
 import { ScsError } from '../errors.ts';
 
@@ -44,11 +44,11 @@ const omittedTerms = (spec: Fields): Term[] => {
   return written.filter(([, value]) => value === undefined).map(([term]) => term);
 };
 
-const writtenQuorum = (spec: Fields): unknown => sectionOf(spec, 'coordination')?.['quorum'];
-const defaultQuorum = (spec: Fields): number | 'all' => (omittedTerms(spec).length > 0 ? 'all' : DEFAULT_QUORUM);
+export const isLongForm = (spec: Fields): boolean => omittedTerms(spec).length === 0;
 
 /** A signed Task has a number instead, so the submitter signs the value that the masters use. */
-export const asksAllVaults = (spec: Fields): boolean => (writtenQuorum(spec) ?? defaultQuorum(spec)) === 'all';
+export const asksAllVaults = (spec: Fields): boolean =>
+  (sectionOf(spec, 'coordination')?.['quorum'] ?? 'all') === 'all';
 
 const withDecimal = (fields: Fields, name: string): Fields => {
   const value = fields[name];
@@ -59,7 +59,7 @@ const withDecimal = (fields: Fields, name: string): Fields => {
 
 /**
  * The spec with its quorum, and with its amounts as strings. A question's id hashes this, so any change would ask
- * stored questions again. A long form comes out as the stored questions of release 8 have it.
+ * stored questions again.
  */
 export const canonicalSpec = (spec: Fields): Fields => {
   const privacy = sectionOf(spec, 'privacy');
@@ -67,7 +67,7 @@ export const canonicalSpec = (spec: Fields): Fields => {
   return {
     ...withDecimal(spec, 'maxFee'),
     ...(privacy && { privacy: withDecimal(privacy, 'epsilon') }),
-    ...(coordination && { coordination: { quorum: defaultQuorum(spec), ...coordination } }),
+    ...(coordination && { coordination: { quorum: 'all', ...coordination } }),
   };
 };
 

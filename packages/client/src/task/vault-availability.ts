@@ -20,7 +20,7 @@ import type { PublishedSlot } from '../kube/objects.ts';
 
 export interface AskedVault extends Pick<
   PublishedSlot,
-  'enterprise' | 'sharesNoise' | 'period' | 'rules' | 'unsupplied'
+  'enterprise' | 'sharesNoise' | 'period' | 'rules' | 'unsupplied' | 'imports'
 > {
   readonly vault: string;
   readonly sizeBand: number;
@@ -106,7 +106,7 @@ const chosenSlots = (choice: VaultChoice | undefined, slots: readonly PublishedS
 };
 
 const asAskedVault = (slot: PublishedSlot): AskedVault => {
-  const { vault, sizeBand = 0, enterprise, sharesNoise, period, rules, unsupplied = [] } = slot;
+  const { vault, sizeBand = 0, enterprise, sharesNoise, period, rules, unsupplied = [], imports } = slot;
   return {
     vault,
     sizeBand,
@@ -114,6 +114,7 @@ const asAskedVault = (slot: PublishedSlot): AskedVault => {
     ...(period && { period }),
     ...(rules && { rules }),
     ...(unsupplied.length > 0 && { unsupplied }),
+    ...(imports !== undefined && { imports }),
   };
 };
 

@@ -8,10 +8,18 @@ import { ownName, type CatalogueChange, type OwnAttribute } from '@scs/protocol/
 import { encodeCanonical, explain, formatSym, fromHex, hex, type CertifiedLeaf } from '@scs/protocol/core';
 import { batchKey, decodeBatch, encodeSettlementLeaf, listPath } from '@scs/protocol/economy';
 import { chainIdOf, genesisDigest, type Genesis } from '@scs/protocol/governance';
-import { cellLabels, cellsPerSubjectOf, outputLength, reportLayoutOf, vectorOf, type Plan } from '@scs/protocol/plan';
+import {
+  cellLabels,
+  cellsPerSubjectOf,
+  isReport,
+  noiseSharesOf,
+  outputLength,
+  reportLayoutOf,
+  shownReportNumbers,
+  vectorOf,
+} from '@scs/protocol/plan';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import { settlementLeafOf } from '@scs/protocol/rules';
-import { suppressCells } from '@scs/protocol/sql';
 import {
   addBlinded,
   commitTo,
@@ -69,8 +77,6 @@ const sumOf = (record: TaskRecord) => {
   return { numbers: Array.from({ length: outputLength(record.plan!) }, (_, i) => numbers[i] ?? 0n), blinding };
 };
 
-const leastShown = (plan: Plan): bigint => BigInt(plan.minimumResultCardinality * plan.overlapBound);
-
 /** Counts of the result's cells; undefined is suppressed. */
 const COUNTS = [412n, 388n, undefined];
 const resultOf = (record: TaskRecord): TaskResult => ({
@@ -79,8 +85,11 @@ const resultOf = (record: TaskRecord): TaskResult => ({
     label,
     ...(COUNTS[i] !== undefined && !reportLayoutOf(record.plan!) && { count: COUNTS[i] }),
   })),
-  ...(reportLayoutOf(record.plan!) && {
-    numbers: suppressCells(reportLayoutOf(record.plan!)!, sumOf(record).numbers, leastShown(record.plan!)),
+  ...(isReport(record.plan) && {
+    numbers: shownReportNumbers(record.plan, sumOf(record).numbers, {
+      vaults: record.survivors!.length,
+      noiseShares: noiseSharesOf(record.plan, record.survivors!),
+    }),
   }),
   ...(vectorOf(record.plan!) && {
     vector: { ...vectorOf(record.plan!)!, values: [388n, 3n] },

@@ -9,13 +9,15 @@ import { sideOf, type Policy } from '@scs/protocol/governance';
 import {
   cellLabels,
   cellsPerSubjectOf,
+  isReport,
   measuresOf,
+  minShownCount,
   noiseSharesOf,
-  reportLayoutOf,
+  outputLength,
+  shownReportNumbers,
   vectorOf,
   type Plan,
 } from '@scs/protocol/plan';
-import { outputSize, suppressCells } from '@scs/protocol/sql';
 import { blobDigest, type TaskRecord, type TaskResult } from '@scs/protocol/task';
 import {
   aggregateFault,
@@ -157,16 +159,14 @@ const vectorMatchesPlan = ({ vector, cells }: TaskResult, plan: Plan): boolean =
   return isCanonicallyEqual(shape, vectorOf(plan) ?? {}) && values?.length === expectedLength;
 };
 
-/**
- * A report shows all numbers of the cells whose count reaches the minimum, and none of the others.
- */
-const reportFits = ({ numbers }: TaskResult, plan: Plan, threshold: bigint): boolean => {
-  const layout = reportLayoutOf(plan);
-  if (!layout) return !numbers;
-  if (!numbers || numbers.length !== outputSize(layout)) return false;
-  // Suppressing again must change nothing. A hidden count becomes -1, which is below any minimum.
-  const filled = numbers.map((number) => number ?? -1n);
-  return isCanonicallyEqual(numbers, suppressCells(layout, filled, threshold));
+/** A report shows all numbers of the cells that rule S5 lets through, and none of the others. */
+const reportFits = (result: TaskResult, plan: Plan): boolean => {
+  const { numbers } = result;
+  if (!isReport(plan)) return !numbers;
+  if (numbers?.length !== outputLength(plan)) return false;
+  // Suppressing again must change nothing. A hidden number becomes 0, which gets no cell shown.
+  const filled = numbers.map((number) => number ?? 0n);
+  return isCanonicallyEqual(numbers, shownReportNumbers(plan, filled, result));
 };
 
 /**
@@ -175,7 +175,7 @@ const reportFits = ({ numbers }: TaskResult, plan: Plan, threshold: bigint): boo
  */
 export const shapeProblem = ({ plan, envelope, survivors }: TaskRecord, result: TaskResult): string | undefined => {
   if (!plan) return 'the record has no plan';
-  const threshold = BigInt(plan.minimumResultCardinality) * BigInt(plan.overlapBound);
+  const threshold = minShownCount(plan);
   const labelOf = ({ label }: { readonly label: string }): string => label;
   const shares = noiseSharesOf(plan, survivors ?? []);
   const showsSmallCell = result.cells.some(({ count }) => count !== undefined && count < threshold);
@@ -187,7 +187,7 @@ export const shapeProblem = ({ plan, envelope, survivors }: TaskRecord, result: 
     mismatchProblem('epsilon', result.epsilon === plan.epsilon),
     mismatchProblem('the number of cells a subject may enter', result.cellsPerSubject === cellsPerSubjectOf(plan)),
     differenceProblem('the list of measures', result.measures ?? [], measuresOf(plan) ?? []),
-    mismatchProblem('the list of numbers', reportFits(result, plan, threshold)),
+    mismatchProblem('the list of numbers', reportFits(result, plan)),
     mismatchProblem('the vector', vectorMatchesPlan(result, plan)),
     result.cells.every((c) => cellMatchesPlan(c, plan)) ? undefined : 'a cell has not the values of the plan',
     showsSmallCell ? 'a cell below the minimum cardinality is shown' : undefined,

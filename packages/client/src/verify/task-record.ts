@@ -50,6 +50,7 @@ const part = {
   snapshotCommitment: digest.exactOptional(),
   consentCommitment: digest.exactOptional(),
   unsupplied: UnsuppliedColumns.exactOptional(),
+  imports: z.int().min(0).exactOptional(),
   refusal: z.strictObject({ code: z.string().max(64), message: z.string().max(1024) }).exactOptional(),
   missedBefore: z.string().max(64).exactOptional(),
   enclave: EnclaveFile.exactOptional(),

@@ -211,7 +211,7 @@ const answerTableView = (
   return {
     title: table.title,
     sql: table.sql,
-    csv: answer.files?.csv() ?? tableCsv(table, answer.trial, listedRows(table)),
+    csv: answer.files?.csv() ?? tableCsv(table, answer, listedRows(table)),
     columns: result.columns.map((column) => ({
       name: column.name,
       type: typeName(column),

@@ -1,10 +1,11 @@
 /**
- * Turns the noised sums of a statement into its result, in four steps:
+ * Turns the noised sums of a statement into its result, in five steps:
  *
  *   clipping/     fits the tail of heavy people, and finds what their clipping took from each sum
  *   estimate/     finds faint cells, adds that loss back, and computes each cell's measures
  *   PostgreSQL    runs the statement's post-processing over those cells
  *   intervals/    gives each number its confidence interval, and finds the uncertain ranks
+ *   shrunk-rows   takes some noise out of a series or a two-way table, within those intervals
  *
  * A cell is one group of GROUP BY, and a measure is an aggregate function such as avg(spend).
  * Clipping scales down the heavy people, who contribute more than a sum's bound. A faint cell may
@@ -32,6 +33,8 @@ import { clippingReport, type ClippingReport } from './clipping/report.ts';
 import { isTotalOver, rowGroups } from './row-groups.ts';
 import type { EstimatedAggregate } from './sums.ts';
 import { coarseBinsOf, type CoarseBins } from './intervals/coarse-bins.ts';
+import { hidesOnlyOuterCells } from './estimate/outer-cells.ts';
+import { shrunkRows } from './shrunk-rows.ts';
 
 export interface ResultColumn {
   readonly name: string;
@@ -81,6 +84,8 @@ export interface StatementResult {
   readonly scaling?: ClippingReport;
   /** Whether some of the suppressed cells reached the minimum, but perhaps by noise alone. */
   readonly hasFaintCells?: boolean;
+  /** Set if every suppressed cell is for NULL, or lies before or after all that are shown. */
+  readonly hidesOnlyOuterCells?: true;
   /** Set if the statement ranks or filters its rows, or is a top list. */
   readonly ranking?: Ranking | undefined;
 }
@@ -210,9 +215,17 @@ const markedAsTotal = (value: ResultValue, { direct, key }: PrintableColumn, gro
 interface EstimatedResult {
   readonly result: StatementResult;
   readonly evaluation: Evaluation;
+  readonly estimated: readonly EstimatedAggregate[];
   /** Whether some sum may have lost a part by clipping. */
   readonly mayHaveLoss: boolean;
 }
+
+/**
+ * Results of protocol version 10 print as their release printed them. A preliminary question and a lookalike model
+ * show no faint cells, because further steps compute with their numbers, which must stay unbiased.
+ */
+const isRefinable = ({ statement, answers }: StatementAnswers): boolean =>
+  statement.showsFaintCells === true && answers.every(({ release }) => release?.showsClearSums);
 
 const isSqlFailure = (error: unknown): boolean => error instanceof ScsError && error.code === 'SqlFailed';
 
@@ -252,6 +265,11 @@ const estimatedResult = (
   const ranking = hasNoise ? rankingOf(evaluation, hidden) : undefined;
   const allCells = [...evaluation.cells.values()].flat().filter(({ isPooled }) => !isPooled);
   const suppressed = new Set(allCells.filter(({ values }) => !values).map(({ keys, oneOf }) => oneOf ?? keys));
+  const hasOnlyOuterGaps =
+    isRefinable(own) &&
+    statement.aggregates.length === 1 &&
+    suppressed.size > 0 &&
+    hidesOnlyOuterCells(statement.aggregates[0]!, allCells);
   const groups = hidesGroups(statement, columns) ? rowGroups(evaluation) : undefined;
   const result: StatementResult = {
     columns,
@@ -268,10 +286,11 @@ const estimatedResult = (
     clipped: mostPeople(answers.map(({ clipped }) => clipped)),
     scaling: clippingReport(estimated),
     hasFaintCells: estimated.some(({ hasFaintCells }) => hasFaintCells),
+    ...(hasOnlyOuterGaps && { hidesOnlyOuterCells: true }),
     ranking,
   };
   const mayHaveLoss = estimated.some(({ sums }) => sums.some(({ losses, noEstimate }) => losses ?? noEstimate));
-  return { result, evaluation, mayHaveLoss };
+  return { result, evaluation, estimated, mayHaveLoss };
 };
 
 /** For each shown row, the same row over the clipped sums, if the statement gives it there too. */
@@ -298,22 +317,32 @@ const clippedRows = (
   }
 };
 
-const resultWithClipped = (
+const rowsWithClipped = (
+  { result, evaluation, mayHaveLoss }: EstimatedResult,
   own: StatementAnswers,
-  report: readonly StatementAnswers[],
-  postgres: Postgres,
-): StatementResult => {
-  const { result, evaluation, mayHaveLoss } = estimatedResult(own, report, postgres);
-  if (!result.columns.some(({ bounds }) => bounds)) return result;
+): StatementResult['rows'] => {
+  if (!result.columns.some(({ bounds }) => bounds)) return result.rows;
   const clipped = mayHaveLoss ? clippedRows(evaluation, own.answers) : result.rows;
-  const rows = result.rows.map((row, at) =>
+  return result.rows.map((row, at) =>
     row.map((value, i) => {
       const clippedValue = clipped[at]?.[i];
       if (!result.columns[i]!.bounds || !value.interval || !clippedValue?.interval) return value;
       return { ...value, clipped: clippedValue };
     }),
   );
-  return { ...result, rows };
+};
+
+const finalResult = (
+  own: StatementAnswers,
+  report: readonly StatementAnswers[],
+  postgres: Postgres,
+): StatementResult => {
+  const unshrunk = estimatedResult(own, report, postgres);
+  const { result, evaluation, estimated } = unshrunk;
+  const rows = rowsWithClipped(unshrunk, own);
+  if (!isRefinable(own)) return { ...result, rows };
+  const aggregates = [own, ...report].flatMap(({ statement }) => statement.aggregates);
+  return { ...result, rows: shrunkRows(rows, evaluation, estimated, aggregates) };
 };
 
 /**
@@ -325,4 +354,4 @@ export const statementResult = (
   answers: readonly DerivableAnswer[],
   postgres: Postgres,
   report: readonly StatementAnswers[] = [{ statement, answers }],
-): StatementResult => postgres.limited(() => resultWithClipped({ statement, answers }, report, postgres));
+): StatementResult => postgres.limited(() => finalResult({ statement, answers }, report, postgres));

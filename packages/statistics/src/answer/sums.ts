@@ -40,6 +40,8 @@ export interface AggregateAnswer {
   readonly release?: {
     readonly task: string;
     readonly threshold: number;
+    /** Whether a cell may be shown for its sum. A result of protocol version 10 or earlier lacks it. */
+    readonly showsClearSums?: boolean | undefined;
     readonly plan: { readonly statements: readonly Statement[] };
   };
   /** The statement of that Task's plan which the answer is to. */

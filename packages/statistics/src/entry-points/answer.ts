@@ -18,7 +18,7 @@ export { centringAt, releasedSum } from '../answer/estimate/parts.ts';
 export { quantileEstimate, quantileInterval } from '../answer/estimate/quantile.ts';
 export { estimatedSums, type DerivableAnswer } from '../answer/estimate/roll-up.ts';
 export { isAdditive } from '../answer/estimate/statistics.ts';
-export { levelsOf, withoutFaintCells } from '../answer/estimate/suppression.ts';
+export { levelsOf, isShownBySum, withoutFaintCells } from '../answer/estimate/suppression.ts';
 export type { ShownInterval, ShownValue } from '../answer/intervals/columns.ts';
 export { hasBiasedCell } from '../answer/intervals/marks.ts';
 export { nearestPossible, NOT_NEGATIVE, plusOrMinus } from '../answer/intervals/possible.ts';

@@ -62,7 +62,7 @@ const answeredPart = (draft: Draft, task: ResolvedTask, part: VaultPart, answer:
     const { code, message } = answer;
     return { ...withoutReservation(draft, task, part, 'refused'), refusal: { code, message } };
   }
-  const { microRho, snapshotCommitment, consentCommitment, unsupplied } = answer;
+  const { microRho, snapshotCommitment, consentCommitment, unsupplied, imports } = answer;
   return {
     ...part,
     state: 'reserved',
@@ -70,6 +70,7 @@ const answeredPart = (draft: Draft, task: ResolvedTask, part: VaultPart, answer:
     snapshotCommitment,
     consentCommitment,
     ...(unsupplied && { unsupplied }),
+    ...(imports !== undefined && { imports }),
   };
 };
 

@@ -53,7 +53,7 @@ export const sameOffer = (known: VaultRecord, offer: VaultOffer): boolean => {
 
 const changesOnlyNotes = (known: VaultRecord, offer: VaultOffer): boolean =>
   known.removedAt === undefined &&
-  sameOffer({ ...known, rules: [] }, { ...offer, rules: [], revision: known.revision });
+  sameOffer({ ...known, rules: [], imports: 0 }, { ...offer, rules: [], imports: 0, revision: known.revision });
 
 const revisionFault = (known: VaultRecord, offer: VaultOffer): Fault | undefined => {
   if (offer.revision > known.revision) {

@@ -4,7 +4,15 @@
  */
 import { economyOf } from '../../economy/parameters.ts';
 import { featuresOf, MAX_KEPT_VALUES, type PlanCompute, type PlanProgram } from '../../plan/compute-plan.ts';
-import { runsProgram, sqlOf, withRecordCap, type Plan, type PlanOf } from '../../plan/plan.ts';
+import {
+  hasClearSums,
+  runsProgram,
+  sqlOf,
+  withClearSums,
+  withRecordCap,
+  type Plan,
+  type PlanOf,
+} from '../../plan/plan.ts';
 import { withSharedNoise } from '../../plan/shared-noise.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { programMs } from '../../plan/programs/limits.ts';
@@ -89,7 +97,7 @@ export const withPriceFactor = (plan: Plan): Plan => {
 };
 
 /**
- * Adds the price factor, the record cap and shared noise to a locally resolved plan, wherever the
+ * Adds the price factor, the record cap, clear sums and shared noise to a locally resolved plan, wherever the
  * masters' `certified` plan has them. A join stays `revised` only if that plan is. The two plans can
  * then be compared.
  */
@@ -98,5 +106,6 @@ export const asCertified = (plan: Plan, certified: Plan | undefined): Plan => {
   const own = isOfVersion10 && plan.kind === 'join' ? { ...plan, sql: unrevised(plan.sql) } : plan;
   const priced = certified?.priceFactor ? withPriceFactor(own) : own;
   const capped = certified?.recordCap ? withRecordCap(priced) : priced;
-  return withSharedNoise(capped, certified?.sharedNoise);
+  const showing = hasClearSums(certified) ? withClearSums(capped) : capped;
+  return withSharedNoise(showing, certified?.sharedNoise);
 };

@@ -2,7 +2,7 @@
  * Applies `task.resolve` (rules S6, B2, K1). It builds the plan, selects the Vaults, reserves their
  * budget and checks the upper quote, or rejects the task.
  */
-import { measuresOf, withRecordCap, type Plan } from '../../plan/plan.ts';
+import { measuresOf, withClearSums, withRecordCap, type Plan } from '../../plan/plan.ts';
 import { sharedNoiseOf, sharesNoise, withSharedNoise } from '../../plan/shared-noise.ts';
 import type { Policy } from '../../governance/policy.ts';
 import type { Rejection } from '../../core/rejection.ts';
@@ -81,7 +81,7 @@ const askVaults = (draft: Draft, task: TaskRecord, plan: Plan, { vaults, part }:
   };
 };
 
-/** Builds the plan, with its price factor and its cap on a person's records. */
+/** Builds the plan, with its price factor, its cap on a person's records and its rule of suppression. */
 const buildPlan = (draft: Draft, task: TaskRecord, policy: Policy): Resolved<Resolution> => {
   // A task keeps the catalogue under which it was admitted (rules S6, S7).
   const resolution = resolveTerms(task.spec, catalogueOf(draft, task.semanticVersion), policy, task.epoch, (vault) =>
@@ -91,7 +91,7 @@ const buildPlan = (draft: Draft, task: TaskRecord, policy: Policy): Resolved<Res
   const { plan } = resolution.value;
   const tooExpensive = costRejection(plan);
   if (tooExpensive) return refused(tooExpensive);
-  return resolved({ ...resolution.value, plan: withRecordCap(withPriceFactor(plan)) });
+  return resolved({ ...resolution.value, plan: withClearSums(withRecordCap(withPriceFactor(plan))) });
 };
 
 /** Selects the Vaults, and checks that the work and its price are within the limits. */

@@ -32,7 +32,8 @@ const POLICY = productionPolicy();
 const USEFUL_ERROR = 0.05;
 /** Older Tasks are dropped, to keep the search for stored answers short. */
 const KEPT_TASKS = 150;
-const REFUSALS = new Set(['AccuracyUnreachable', 'BudgetExhausted', 'BudgetTooSmall']);
+const LACK_OF_BUDGET = new Set(['BudgetExhausted', 'BudgetTooSmall']);
+const REFUSALS = new Set(['AccuracyUnreachable', ...LACK_OF_BUDGET]);
 
 /** One way to spend the budget. `questionsLeft` counts the quarter's questions from this one on. */
 interface Spending {
@@ -83,6 +84,7 @@ interface Outcome {
   readonly tasks: number;
   /** Absent for a refusal. */
   readonly answer: Answer | undefined;
+  readonly lacksBudget: boolean;
 }
 
 /** A way to spend the budget, with a submitter of its own and its outcomes so far. */
@@ -103,18 +105,18 @@ const errorOf = (shown: readonly Compared[], trueResult: StatementResult): numbe
   return Math.sqrt((errorSquares + suppressedSquares) / trueSquares);
 };
 
-/** Undefined if the question is refused. */
+/** Returns the error if the question is refused. */
 const answerOf = async (
   { submitter, options, questionsLeft }: Way,
   report: Report,
   vaults: TaskRunner,
-): Promise<AnsweredStatement | undefined> => {
+): Promise<AnsweredStatement | ScsError> => {
   try {
     const { preparation, runner, obstacle } = await submitter.quote(report, options(questionsLeft), vaults);
     if (obstacle) throw obstacle;
     return (await ask(preparation, runner, await loadPostgres())).statements[0]!;
   } catch (error) {
-    if (error instanceof ScsError && REFUSALS.has(error.code)) return undefined;
+    if (error instanceof ScsError && REFUSALS.has(error.code)) return error;
     throw error;
   }
 };
@@ -138,12 +140,13 @@ const askQuestion = async (
     const vaults = group.runner({ seed: `${name} ${text}`, noise: 'normal' });
     const answered = await answerOf(way, report, vaults);
     let answer: Outcome['answer'];
-    if (answered) {
+    if (!(answered instanceof ScsError)) {
       truth ??= (await group.truth(report, postgres))[0]!;
       const numbers = compared(answered.result, truth);
       answer = { error: errorOf(numbers, truth), numbers, saysMissed: answered.missedTarget !== undefined };
     }
-    way.outcomes.push({ chart, tasks: vaults.requests.length, answer });
+    const lacksBudget = answered instanceof ScsError && LACK_OF_BUDGET.has(answered.code);
+    way.outcomes.push({ chart, tasks: vaults.requests.length, answer, lacksBudget });
     way.questionsLeft--;
     way.submitter.tasks.splice(KEPT_TASKS);
   }
@@ -155,6 +158,10 @@ interface Year {
   readonly batches: readonly Batch[];
   readonly weeks: number;
 }
+
+/** A week's questions are asked on its sixth day, so that a quarter's last ones come before its renewal. */
+const dayIn = (week: number): Date =>
+  new Date(Date.UTC(2017, 3 * Math.floor(week / WEEKS_A_QUARTER), 6 + 7 * (week % WEEKS_A_QUARTER)));
 
 /** All ways ask the batch in turn, so that they share its snapshot and its exact sums. */
 const askBatch = async (
@@ -170,6 +177,7 @@ const askBatch = async (
     FROM purchase, range(${variants}) variants(variant) WHERE ${batch.where} ORDER BY 1) TO '${file}'`);
   using snapshot = await LocalSnapshot.open(file);
   const group = groupOf(catalogue, multiplied(snapshot, copies), POLICY.privacy.minimumResultCardinality);
+  for (const { submitter } of ways) submitter.now = dayIn(batch.week);
   for (const [i, text] of batch.questions.entries())
     await askQuestion(group, { text, catalogue, chart: batch.isChart ? i : undefined }, ways);
 };
@@ -192,6 +200,11 @@ const COLUMNS: Readonly<Record<string, (answers: readonly Answer[], outcomes: re
     answered: (answers) => answers.length,
     'err by over 5 %': (answers) =>
       percent(answers.filter(({ error }) => error > USEFUL_ERROR).length / answers.length),
+    'useful, of answered charts': (_, outcomes) => {
+      const charts = outcomes.flatMap(({ chart, answer }) => (chart !== undefined && answer) || []);
+      return percent(charts.filter(({ error }) => error <= USEFUL_ERROR).length / charts.length);
+    },
+    'refused for lack of budget': (_, outcomes) => outcomes.filter(({ lacksBudget }) => lacksBudget).length,
     'warn of a missed target': (answers) =>
       percent(answers.filter(({ saysMissed }) => saysMissed).length / answers.length),
     'refused after a first Task': (_, outcomes) => outcomes.filter(({ answer, tasks }) => !answer && tasks > 0).length,

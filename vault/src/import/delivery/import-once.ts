@@ -27,6 +27,7 @@ import {
 } from '@scs/ingest/staging';
 import { listUncoveredSince } from '../source-people.ts';
 import type { Sql } from '../../store/database/database.ts';
+import { countSameRecords } from '../../store/imports/import-count.ts';
 import { missingImports, type JournaledDelivery, type LostImport } from '../../store/imports/lost-imports.ts';
 import { forgetTakeBack } from '../../store/imports/take-back.ts';
 import { appendEntries, appendJournal } from '../../store/journaling/table.ts';
@@ -337,12 +338,13 @@ const storeFile = (store: VaultStore, attempt: Attempt): Promise<Accepted> => {
 /** Does the work that remains for a file with nothing to store. */
 const skipFile = async (
   store: VaultStore,
-  { kind, commit }: ImportRequest,
+  { kind, origin, commit }: ImportRequest,
   isTakenBack: boolean,
 ): Promise<Accepted> => {
   if (commit) await store.write(`import ${kind}`, commit);
   // An earlier attempt may have stored the file and then failed to reach the journal's copy.
   else await store.resumeImport();
+  if (origin && kind === 'records' && !isTakenBack) await countSameRecords(store);
   return { result: isTakenBack ? { ...NOTHING, takenBack: true } : NOTHING, notes: [] };
 };
 

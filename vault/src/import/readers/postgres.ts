@@ -10,6 +10,7 @@ import { randomUUID } from 'node:crypto';
 import { quoteIdentifier } from '@scs/protocol/core';
 import type { PostgresSource } from '@scs/protocol/resources';
 import { cursorProblem, ImportError, importNote, LOGGED, passGate, type FilePlace, type ImportNote } from '@scs/ingest';
+import { countSameRecords } from '../../store/imports/import-count.ts';
 import { contentOf } from '../content.ts';
 import { sourceNameOf, tableReadName } from '../delivery/delivery.ts';
 import { changeLogNote } from '../delivery/keys.ts';
@@ -179,6 +180,7 @@ const importCopy = async (read: QueryRead, path: FilePlace, copied: CopiedRows):
     // The stored rows may come from an import that did not ask about them.
     passGate(copied.notes, source.mapping ?? {});
     await writeMarks(store, commit);
+    if (source.domain !== undefined) await countSameRecords(store);
     say('done: the rows are the same as before, nothing changed', LOGGED);
     return { isPartial: isComparable(read) };
   }

@@ -204,6 +204,8 @@ export const ENTRY_KINDS: { readonly [K in Kind]: EntryDeclaration<EntryOf<K>> }
       return replayAccounts(sql, entry.accounts);
     },
   },
+  // Only the import count reads this entry.
+  'same-records': { ...IMPERSONAL, restore: () => Promise.resolve() },
   undo: {
     ...IMPERSONAL,
     restore: async (sql, entry, { records }) => {

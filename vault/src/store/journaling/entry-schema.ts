@@ -51,6 +51,7 @@ const CurrentEntry = z.discriminatedUnion('kind', [
     delivery: JournaledDelivery.optional(),
     more: z.literal(true).exactOptional(),
   }),
+  z.object({ kind: z.literal('same-records') }),
   TakeBack.extend({ kind: z.literal('undo') }),
   Waiver.extend({ kind: z.literal('waive') }),
   /**

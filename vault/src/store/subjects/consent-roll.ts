@@ -32,6 +32,7 @@ export interface ConsentRoll {
 /** Entries of these kinds change no consent. Any kind that is not known here reloads the roll. */
 const UNRELATED: readonly JournalKind[] = [
   'records',
+  'same-records',
   'aliases',
   'undo',
   'due-reads',

@@ -77,7 +77,7 @@ const askOptionsOf = async (asker: Asker, { source }: Report, given: FitOptions)
   // The report's text holds its lookups already.
   const options = { ...given, usage: 'training', lookups: undefined } as const;
   if (namesBudget(given)) return options;
-  // A report would aim at an error of 5 % in each sum, which ruins a covariance.
+  // A report would aim at a target error in each sum, which ruins a covariance.
   const { preparation } = await asker.quote(source, options);
   return { ...options, epsilon: formatEpsilon(epsilonFor(preparation.budgetRequest.maxRho)) };
 };

@@ -10,7 +10,7 @@
  * next-step.ts decides which Task comes next, and this file runs it. Budgets are in rho, the privacy
  * cost that adds up over Tasks. A `release` is a Task's opened result.
  */
-import { asRho, rhoOfEpsilon } from '@scs/protocol/core';
+import { asRho, distinctNotes, rhoOfEpsilon } from '@scs/protocol/core';
 import { statementResult } from '@scs/statistics/answer';
 import type { Postgres } from '@scs/planner/postgres';
 import { missedTarget } from './budget/missed-target.ts';
@@ -100,5 +100,6 @@ export const ask = async (
     statements.push({ ...computed, missedTarget: misses.find(Boolean) });
   }
   const answer = reportAnswer(statements, paid);
-  return { ...answer, warnings: [...warnings, ...answer.warnings] };
+  const outdated = distinctNotes(whole.setting.outdated ?? [], answer.warnings);
+  return { ...answer, warnings: [...warnings, ...outdated, ...answer.warnings] };
 };

@@ -15,20 +15,19 @@ const request = (options: AskOptions, more: Partial<QuoteContext>) =>
   budgetRequestOf(options, { ...CONTEXT, ...more } as QuoteContext);
 
 test.each<[AskOptions, Partial<QuoteContext>, number, number, object?]>([
-  [{}, {}, 10, 10, { error: 0.05, isRequired: false, leastCharge: 1, pacing: undefined }],
+  [{}, {}, 10, 10, { error: 0.08, isRequired: false, leastCharge: 1, partOfLimit: 1 }],
   [{}, { taskRho: 3 }, 3, 3, {}],
   [{ budget: 50 }, {}, 50, 50],
   [{ epsilon: '4' }, {}, 8, 8],
   [{ within: 7 }, {}, 10, 40],
   [{ within: 7 }, { leftRho: 0 }, 10, 10],
   [{ within: 7, budget: 5 }, {}, 5, 5],
-  [{ within: 7, questions: 20 }, {}, 8, 8],
-  [{ within: '2%', budget: 20, questions: 80 }, {}, 20, 20, { error: 0.02, isRequired: true, pacing: undefined }],
-  [{ questions: 20 }, {}, 8, 8, { pacing: { questions: 20, evenShare: 2, cap: 8 } }],
-  // The first Task is charged 1 of the cap of 2, and the rest is four fifths of the budget.
-  [{ questions: 80 }, {}, 1.25, 1.25, {}],
-  [{ questions: 160 }, {}, 1, 1, {}],
-  [{ questions: 5 }, { leftRho: 0 }, 8, 8, {}],
+  [{ within: 7, questions: 20 }, {}, 4, 4],
+  [{ within: '2%', budget: 20, questions: 80 }, {}, 20, 20, { error: 0.02, isRequired: true }],
+  [{ questions: 20 }, {}, 2, 4, { questions: 20, partOfLimit: 2 }],
+  [{ questions: 5 }, {}, 8, 10, { partOfLimit: 1.25 }],
+  [{ questions: 1 }, { leftRho: 3 }, 3, 3, { partOfLimit: 1 }],
+  [{ questions: 5 }, { leftRho: 0 }, 2, 4, {}],
 ])('%j under %j takes %d, and at most %d', (options, more, rho, maxRho, target) =>
   expect({ target: undefined, ...request(options, more) }).toMatchObject({ rho, maxRho, target, fresh: false }),
 );
@@ -43,7 +42,6 @@ test.each([
 test.each<[AskOptions, number | undefined]>([
   [{}, 1],
   [{ within: '2%' }, undefined],
-  [{ questions: 20 }, undefined],
 ])('under %j, the part of the limit for large Vaults is %s', (options, part) =>
   expect(request(options, {}).target?.partOfLimit).toBe(part),
 );

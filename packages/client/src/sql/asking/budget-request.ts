@@ -1,21 +1,21 @@
 /**
- * Turns the options of a question into its terms and its budget. Budgets are in rho, the privacy
- * cost that adds up over Tasks. A question is asked in one of three ways:
+ * Turns the options of a question into its terms, its target error and its limit. Budgets are in rho, the privacy
+ * cost that adds up over Tasks. A question buys what its target takes, up to its limit:
  *
- *   --within 100            for an absolute error, with the budget as a limit
- *   --budget or --epsilon   alone: for exactly this budget
- *   --within 2%, or none    for a relative target error, with the budget as a limit
+ *   --within 2%, or 100     sets the target
+ *   --questions             sets the limit, by the budget that is left
+ *   --budget or --epsilon   sets the limit. Alone, it leaves no target, so all of it is spent
  */
 import { asRho, mention, msg, parseEpsilon, parseSym, rhoFor, type Message, type Rho } from '@scs/protocol/core';
 import { budgetPeriod } from '@scs/protocol/governance';
 import { parseVaultChoice, vaultChoiceText, type VaultChoice } from '@scs/protocol/resources';
 import type { Report } from '@scs/planner';
-import { BOUND_SEARCH, PACING } from '@scs/statistics/tuning';
+import { DEFAULT_LIMIT, TARGET_ERROR } from '@scs/statistics/tuning';
 import type { AskOptions } from '../../api/options.ts';
 import { ScsError, UsageError } from '../../errors.ts';
 import { QUESTION_KINDS } from '../../task/short-form.ts';
-import { partForPeople } from './budget/default-limit.ts';
-import type { Target } from './budget/target-error.ts';
+import { growthOfLimit } from './budget/default-limit.ts';
+import { partForPeople, type Target } from './budget/target-error.ts';
 import type { BudgetRequest } from './preparation.ts';
 import { peopleOf, shareOfBudget, type QuoteContext, type Terms } from './quote-context.ts';
 
@@ -23,16 +23,19 @@ import { peopleOf, shareOfBudget, type QuoteContext, type Terms } from './quote-
 export interface QuoteRequest extends AskOptions, Pick<BudgetRequest, 'sumWeights' | 'ownPeriodOnly'> {
   /**
    * The terms as a manifest wrote them. Its epsilon or percentage is a limit, and does not replace
-   * budget pacing. It always makes a Task, but may take its bounds from stored ones.
+   * `questions`. It always makes a Task, but may take its bounds from stored ones.
    */
   readonly manifest?: Pick<Terms, 'vaults' | 'joined' | 'submitter'>;
   /** Lowers the default budget. A question may still take less, if that meets its target error. */
   readonly maxDefaultRho?: Rho | undefined;
+  /** Keeps the default limit from growing, so that the quote does not depend on the day. */
+  readonly keepsLimit?: boolean;
 }
 
 /** The most that a question takes, unless its options say otherwise. Large Vaults lower it (default-limit.ts). */
 export const DEFAULT_BUDGET_PERCENT = 10;
-export const DEFAULT_ERROR_PERCENT = 5;
+/** The error that it pays for. */
+export const DEFAULT_ERROR = `${100 * TARGET_ERROR.fine.error} to ${100 * TARGET_ERROR.byDefault}%`;
 
 /** Throws UsageError. */
 export const vaultsOption = (text = ''): VaultChoice | undefined => {
@@ -75,47 +78,28 @@ export const termsOf = (
   ...manifest,
 });
 
+const targetOf = (within: `${number}%` | undefined, quoteContext: QuoteContext): Target => ({
+  error: within === undefined ? TARGET_ERROR.byDefault : Number.parseFloat(within) / 100,
+  isRequired: within !== undefined,
+  leastCharge: asRho(quoteContext.policy.privacy.leastMicroRhoPerTask ?? 0n),
+  epochRho: quoteContext.epochRho,
+  period: budgetPeriod(quoteContext.policy),
+  taskRho: quoteContext.taskRho,
+  people: peopleOf(quoteContext),
+});
+
 /**
- * Divides the remaining budget among `--questions`. If none is left, `most` stands in for it,
+ * Divides the remaining budget among `questions`. If none is left, `most` stands in for it,
  * because the question is then either refused for lack of budget or answered by a stored result.
  */
-const pacingOf = (questions: number | undefined, most: number, { leftRho }: QuoteContext): Target['pacing'] => {
-  if (questions === undefined) return undefined;
+const sharesAmong = (
+  questions: number,
+  most: Rho,
+  { leftRho }: QuoteContext,
+): Pick<BudgetRequest, 'rho' | 'maxRho'> => {
   const left = leftRho || most;
-  const evenShare = left / questions;
-  return { questions, evenShare, cap: Math.min(most, left, PACING.shares.most * evenShare) };
-};
-
-/**
- * Returns the rho that a question may plan with, so that its two Tasks stay under the pacing `cap`.
- * The Task that finds bounds spends `BOUND_SEARCH.share` of that rho, but is charged at least
- * `leastCharge`. The answering Task spends the rest, which must thus fit into `cap - leastCharge`.
- */
-const rhoUnderCap = (cap: number, leastCharge: number): number => {
-  const affordsTwoTasks = cap >= 2 * leastCharge;
-  return affordsTwoTasks ? Math.min(cap, (cap - leastCharge) / (1 - BOUND_SEARCH.share)) : cap;
-};
-
-/** The budget of a question that has a target error, and may take `most`. */
-export const withTargetError = (
-  most: number,
-  { within, questions }: { readonly within?: `${number}%` | undefined; readonly questions?: number | undefined },
-  quoteContext: QuoteContext,
-): Pick<BudgetRequest, 'rho' | 'maxRho'> & { readonly target: Target } => {
-  const leastCharge = asRho(quoteContext.policy.privacy.leastMicroRhoPerTask ?? 0n);
-  const pacing = pacingOf(questions, most, quoteContext);
-  const rho = pacing ? rhoUnderCap(pacing.cap, leastCharge) : most;
-  const target = {
-    error: (within === undefined ? DEFAULT_ERROR_PERCENT : Number.parseFloat(within)) / 100,
-    isRequired: within !== undefined,
-    pacing,
-    leastCharge,
-    epochRho: quoteContext.epochRho,
-    period: budgetPeriod(quoteContext.policy),
-    taskRho: quoteContext.taskRho,
-    people: peopleOf(quoteContext),
-  };
-  return { rho, maxRho: rho, target };
+  const maxRho = Math.min(most, left, (DEFAULT_LIMIT.shares * left) / questions);
+  return { rho: Math.min(maxRho, left / questions), maxRho };
 };
 
 /** The rho that `--epsilon` or `--budget` names, if either is given. */
@@ -124,17 +108,14 @@ const givenRhoOf = ({ epsilon, budget }: AskOptions, { epochRho }: QuoteContext)
   return budget && (budget / 100) * epochRho;
 };
 
-/** The most that an absolute error may cost, where the user names no budget. */
-const defaultLimit = (questions: number | undefined, defaultRho: Rho, quoteContext: QuoteContext): number => {
-  const pacing = pacingOf(questions, defaultRho, quoteContext);
-  if (pacing) return pacing.cap;
-  return Math.min(quoteContext.taskRho, quoteContext.leftRho || defaultRho);
-};
+/** A manifest or a study is planned again after a restart, and must then ask for the same Tasks. */
+const mayGrow = ({ keepsLimit, manifest, ownPeriodOnly }: QuoteRequest, { setting }: QuoteContext): boolean =>
+  !keepsLimit && !manifest && !ownPeriodOnly && !setting.savesFees;
 
-/** Throws ScsError where the policy allows no such Task. */
-export const budgetRequestOf = (options: QuoteRequest, quoteContext: QuoteContext): BudgetRequest => {
-  const { within, questions, sumWeights, manifest, fresh = false } = options;
-  const { epochRho, taskRho, terms } = quoteContext;
+/** Without `now`, the default limit does not grow. Throws ScsError where the policy allows no such Task. */
+export const budgetRequestOf = (options: QuoteRequest, quoteContext: QuoteContext, now?: Date): BudgetRequest => {
+  const { within, sumWeights, manifest, fresh = false } = options;
+  const { epochRho, leftRho, taskRho, terms } = quoteContext;
   // A manifest may be signed offline, under an older policy than the one that will judge it.
   if (epochRho === 0 && (!manifest || quoteContext.availability))
     throw new ScsError(
@@ -155,18 +136,20 @@ export const budgetRequestOf = (options: QuoteRequest, quoteContext: QuoteContex
   };
   const usualRho = (DEFAULT_BUDGET_PERCENT / 100) * epochRho;
   const defaultRho = Math.min(taskRho, usualRho, options.maxDefaultRho ?? Infinity);
+  const rho = givenRho ?? defaultRho;
+  const questions = givenRho === undefined || manifest ? options.questions : undefined;
+  const shares = questions === undefined ? undefined : sharesAmong(questions, rho, quoteContext);
   if (typeof within === 'number') {
     // With an accuracy, the budget is only a limit. Bounds and means get what they get by default.
-    const maxRho = givenRho ?? defaultLimit(questions, defaultRho, quoteContext);
+    const maxRho = givenRho ?? shares?.maxRho ?? Math.min(taskRho, leftRho || defaultRho);
     return { rho: Math.min(defaultRho, maxRho), maxRho, within, ...reuse };
   }
-  // A given budget takes the place of budget pacing.
-  const accuracy = { within, questions: givenRho === undefined || manifest ? questions : undefined };
-  if (givenRho !== undefined && (within ?? accuracy.questions) === undefined)
-    return { rho: givenRho, maxRho: givenRho, ...reuse, ...(sumWeights && { sumWeights }) };
-  const request = { ...withTargetError(givenRho ?? defaultRho, accuracy, quoteContext), ...reuse };
-  // A named error and budget pacing refuse what their limit can't buy, so their limit never falls.
-  if ((within ?? questions) !== undefined) return request;
-  const rhoBySize = partForPeople(request.target.people) * usualRho;
-  return { ...request, target: { ...request.target, partOfLimit: Math.min(1, rhoBySize / defaultRho) } };
+  const whole = { rho, maxRho: rho, ...reuse };
+  if (givenRho !== undefined && within === undefined && !shares) return { ...whole, ...(sumWeights && { sumWeights }) };
+  const target = targetOf(within, quoteContext);
+  if (shares) return { ...whole, ...shares, target: { ...target, questions, partOfLimit: shares.maxRho / shares.rho } };
+  if (target.isRequired) return { ...whole, target };
+  const bySize = Math.min(rho, partForPeople(target.people) * usualRho);
+  const grown = Math.min(rho, bySize + (now && mayGrow(options, quoteContext) ? growthOfLimit(quoteContext, now) : 0));
+  return { ...whole, target: { ...target, partOfLimit: grown / rho, growth: grown / bySize } };
 };

@@ -130,11 +130,33 @@ test.each([
   },
 );
 
+const answeredAt = (imports: number | undefined): ReleasedTask => {
+  const importCounts: ReleasedTask['importCounts'] = SERVING.map((vault) => ({ vault, imports }));
+  return { task: 'earlier', createdAt: new Date('2030-01-01'), importCounts } as ReleasedTask;
+};
+
 const reopened = async ({ runner, task, opened }: Awaited<ReturnType<typeof aRunner>>) => {
-  const release = { task: 'earlier', createdAt: new Date('2030-01-01') } as ReleasedTask;
+  const release = answeredAt(undefined);
   await opened.of(task, async () => ({ release, vaults: SERVING, resolved }));
   return (await runner.stored())[0]!.open();
 };
+
+test.each([
+  [4, 4, undefined, undefined],
+  [4, 5, expect.stringMatching(/imported records since task\/earlier .*alder\/shoppers.*--fresh/), undefined],
+  [undefined, 5, undefined, true],
+  [undefined, undefined, undefined, true],
+])(
+  'an answer at the import count %s is reused at %s, and says what is known',
+  async (then, imports, text, isUnknown) => {
+    const { connection, quoteContext, task, opened } = await aRunner();
+    await opened.of(task, async () => ({ release: answeredAt(then), vaults: SERVING, resolved }));
+    const vaults = quoteContext.vaults.map((vault) => ({ ...vault, imports }));
+    const [stored] = await clusterRunner(connection, { ...quoteContext, vaults }).stored();
+    const release = await stored!.open();
+    expect([release!.outdated?.text, release!.mayBeOutdated]).toEqual([text, isUnknown]);
+  },
+);
 
 test.each([
   ['quantity', true],

@@ -36,7 +36,13 @@ import { isWrong } from '../wrong-answers.ts';
 import { specOf, withOnly, type QuoteContext } from './quote-context.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
 import { hasFailed, labelAnswers, labelTasks, listTasks, lookUpTasks, reportPlanOf } from './stored/listed-tasks.ts';
-import { lastDaysAnnotation, laterPeriodWarning, readsSameColumns } from './stored/validity.ts';
+import {
+  importedWarning,
+  lastDaysAnnotation,
+  laterImports,
+  laterPeriodWarning,
+  readsSameColumns,
+} from './stored/validity.ts';
 import { isSuppliedSince, storedWithGaps } from '../../result/unsupplied.ts';
 import { waitForResult, type Waiting } from './waiting.ts';
 import { olderPresentationOf } from '../../task/annotation.ts';
@@ -145,13 +151,17 @@ const isStillValid = (opened: Opened, { vaults, quorum }: QuoteContext, tables: 
   return !isSuppliedSince(release.coverage, vaults);
 };
 
-/** Adds a note if asking again might cover more Vaults, columns or days. */
+/** Adds a note if asking again might cover more Vaults, columns, records or days. */
 const withOutdatedNote = (release: ReleasedTask, task: Task, { vaults }: QuoteContext): ReleasedTask => {
-  const laterPeriod = laterPeriodWarning(task, release.createdAt, vaults);
+  const { imported, unknown } = laterImports(release, vaults);
+  const uncounted = vaults.filter(({ vault }) => unknown.includes(vault));
+  const laterPeriod = laterPeriodWarning(task, release.createdAt, uncounted);
   const sentences = storedWithGaps(release.task, release.coverage).map(wordingOf);
+  if (imported.length > 0) sentences.push(importedWarning(release.task, imported, true));
   if (laterPeriod !== undefined) sentences.push(laterPeriod);
-  if (sentences.length === 0) return release;
-  return { ...release, outdated: noteOf('outdated-result', joinMessages(sentences, ' ')) };
+  const judged = imported.length === 0 && unknown.length > 0 ? { ...release, mayBeOutdated: true } : release;
+  if (sentences.length === 0) return judged;
+  return { ...judged, outdated: noteOf('outdated-result', joinMessages(sentences, ' ')) };
 };
 
 /** Returns undefined if the stored result is of no use. Throws ScsError if it is out of reach. */

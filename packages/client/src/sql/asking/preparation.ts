@@ -19,10 +19,17 @@ import { normsPlan, unknownSums, usableHistograms } from './bounds/search.ts';
 import { givenBounds, type KnownBounds, type Setting } from './bounds/sum-bound.ts';
 import { accuracyRefusal } from './budget/accuracy-refusal.ts';
 import { settingForLosses } from './budget/cell-losses.ts';
-import { loweredLimits } from './budget/default-limit.ts';
+import { scaledLimits } from './budget/default-limit.ts';
 import type { Knowledge } from './budget/expected-error.ts';
 import { evenBudget, isShownDirectly, rhoOf, sharesOf, type AggregateBudget, type Basis } from './budget/split.ts';
-import { pricedAmong, pricingFor, storedForTarget, type Pricing, type Target } from './budget/target-error.ts';
+import {
+  finestError,
+  pricedAmong,
+  pricingFor,
+  storedForTarget,
+  type Pricing,
+  type Target,
+} from './budget/target-error.ts';
 import { isOpen, storedKeys, withFoundKeys, type Search } from './keys/search.ts';
 import { requestOf } from './request.ts';
 import type { TaskRequest, TaskRunner } from './runner.ts';
@@ -63,7 +70,7 @@ interface BudgetedReport {
 }
 
 export interface Preparation extends BudgetedReport, Knowledge {
-  /** The requested rho, or less where the Vaults' size bands lower the default limit. */
+  /** The most rho that it takes. Counts, sums and means may have another limit than the requested rho. */
   readonly limit: Rho;
   readonly reused: ReadonlyMap<string, ReleasedAnswer>;
   readonly pricing: Pricing | undefined;
@@ -93,9 +100,17 @@ export type PreparedQuestion = PreliminaryQuestion & {
   readonly left: BudgetRequest;
 };
 
+/** The budget that is left once a search for keys or a preliminary question has `spent` its share. */
+export const leftAfter = (spent: Rho, request: BudgetRequest): BudgetRequest => {
+  const { rho, maxRho, target } = request;
+  return { ...request, rho: rho - spent, maxRho: maxRho - spent, target: target && { ...target, hasPaid: true } };
+};
+
 /** Whether other Tasks must run before the one that answers. */
 export const needsEarlierTasks = ({ bounds, search, preliminary, parts = [] }: Preparation): boolean =>
   (bounds ?? search ?? preliminary) !== undefined || parts.some(needsEarlierTasks);
+
+export const hasGrownLimit = ({ budgetRequest }: Preparation): boolean => (budgetRequest.target?.growth ?? 1) > 1;
 
 /** The preparations that have one answering Task each, unless their answers are stored. */
 export const partsIn = (preparation: Preparation): readonly Preparation[] => preparation.parts ?? [preparation];
@@ -131,7 +146,7 @@ const freeAnswer = async (
   if (same || bounds?.size) return same;
   if (within !== undefined) return derivedAnswer(history, limit.aggregate, { within });
   const isPriced = target && pricedAmong(history.report, target).has(limit.aggregate.key);
-  return isPriced ? derivedAnswer(history, limit.aggregate, { error: target.error }) : undefined;
+  return isPriced ? derivedAnswer(history, limit.aggregate, { error: finestError(target) }) : undefined;
 };
 
 /** The answers that need no Task, by the key of their aggregate. */
@@ -185,11 +200,11 @@ const spendingLimits = (report: Report, rho: Rho, basis: Basis): AggregateBudget
 
 /**
  * Returns, by the key of a sum, the most rho that the first Task leaves for it. The map is empty if
- * the user named an accuracy or paces the budget, and so wants to spend little.
+ * the user named an accuracy, and so wants to spend little.
  */
 const spendableBySum = (limits: readonly AggregateBudget[], { within, target }: BudgetRequest): Map<string, number> => {
   const spendable = new Map<string, number>();
-  const isFrugal = within !== undefined || target?.isRequired === true || target?.pacing !== undefined;
+  const isFrugal = within !== undefined || target?.isRequired === true;
   if (isFrugal) return spendable;
   for (const { aggregate, sums } of limits)
     for (const [i, sum] of sums.entries()) spendable.set(aggregate.sumKeys[i]!, (1 - BOUND_SEARCH.share) * sum.rho);
@@ -289,7 +304,7 @@ export const prepareSums = async (
   // At first, only the bounds that the user gave are known.
   const basis: Basis = { known: { histograms: new Map(), given: givenBounds(report, budgetRequest.bounds) }, setting };
   const usualLimits = spendingLimits(report, budgetRequest.rho, basis);
-  const limits = loweredLimits(usualLimits, report, budgetRequest.target, basis);
+  const limits = scaledLimits(usualLimits, report, budgetRequest.target, basis);
   const limit = limits === usualLimits ? budgetRequest.rho : rhoOf(limits);
   const history = { report, tasks: limits.length > 0 ? await runner.stored(report) : [] };
 
@@ -325,9 +340,8 @@ export const prepareKeys = async (
 ): Promise<Preparation> => {
   const { report, budgetRequest, setting } = question;
   if (searchesOf(report).length === 0) return prepareSums(question, runner);
-  const { rho, maxRho } = budgetRequest;
   const tasks = await runner.stored(report);
-  const search = await storedKeys({ report, tasks: usesStoredSearches(budgetRequest) ? tasks : [] }, rho);
+  const search = await storedKeys({ report, tasks: usesStoredSearches(budgetRequest) ? tasks : [] }, budgetRequest.rho);
   const keyed = withFoundKeys(report, search);
   const prepareWith = (request: BudgetRequest): Promise<Preparation> =>
     prepareSums(
@@ -335,7 +349,7 @@ export const prepareKeys = async (
       { stored: (asked) => (asked?.only ? runner.stored(asked) : Promise.resolve(tasks)) },
     );
   const forKeys = search[0]!.rho * search.length;
-  const afterSearch = await prepareWith({ ...budgetRequest, rho: rho - forKeys, maxRho: maxRho - forKeys });
+  const afterSearch = await prepareWith(leftAfter(forKeys, budgetRequest));
   if (search.some(isOpen)) return { ...afterSearch, search };
   // All keys are stored. The stored answer was bought with the budget left after their search, so
   // it is looked up under that smaller budget. If a new answer is needed, it gets the whole budget.

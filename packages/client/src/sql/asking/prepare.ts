@@ -8,6 +8,7 @@ import { withFoundKeys } from './keys/search.ts';
 import type { PostProcessor } from './post-processor.ts';
 import { findingOf, findingOfKeys, withFinding } from './preliminary.ts';
 import {
+  leftAfter,
   partsIn,
   prepareKeys,
   prepareSideSearch,
@@ -43,6 +44,13 @@ const readFinding = async (question: PreparedQuestion, { preparation, parts }: P
   return findingOf(question, await postProcess({ ...statement, showsFaintCells: false }, answers));
 };
 
+/** A finding is only text in the report, so a new answer would hide that its subquery is outdated. */
+const withOutdated = (setting: Setting, { preparation, parts }: PreliminaryAnswer): Setting => {
+  const { answers } = collectAnswers(preparation.report, parts)[0]!;
+  const notes = answers.flatMap(({ release }) => release.outdated ?? []);
+  return notes.length > 0 ? { ...setting, outdated: [...(setting.outdated ?? []), ...notes] } : setting;
+};
+
 /** Writes a preliminary question's answer into the report, and prepares that with the budget left. Throws ScsError. */
 export const prepareAfterPreliminary = async (
   report: Report,
@@ -51,7 +59,8 @@ export const prepareAfterPreliminary = async (
   runner: Pick<TaskRunner, 'stored'>,
 ): Promise<Preparation> => {
   const { id, preparation, left } = question;
-  return prepare(await withFinding(report, id, await readFinding(question, answer)), left, preparation.setting, runner);
+  const setting = question.purpose === 'subquery' ? withOutdated(preparation.setting, answer) : preparation.setting;
+  return prepare(await withFinding(report, id, await readFinding(question, answer)), left, setting, runner);
 };
 
 /**
@@ -73,7 +82,7 @@ export const prepare = async (
     const rho = (left.rho * question.share) / report.statements.length;
     const own = { report: question.report, budgetRequest: { rho, maxRho: rho, fresh, ownPeriodOnly: true }, setting };
     const preparation = await (question.ofSide ? prepareSideSearch(own, report, runner) : prepareKeys(own, runner));
-    left = { ...left, rho: left.rho - rho, maxRho: left.maxRho - rho };
+    left = leftAfter(rho, left);
     questions.push({ ...question, preparation, left });
     // If the first question needs no Task, its answer goes into the report at once.
     const isFirstAndFree = questions.length === 1 && plannedRequests(preparation).length === 0;

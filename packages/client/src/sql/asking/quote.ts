@@ -24,7 +24,14 @@ import { accuracyRefusal } from './budget/accuracy-refusal.ts';
 import { paceWarning } from './budget/pace-warning.ts';
 import { forecastIn, isAllDrowned, likelyRho, type StatementForecast } from './forecast.ts';
 import { reportQuoteContext } from './join-quote-context.ts';
-import { hasAllSumsStored, needsEarlierTasks, partsIn, withoutSums, type Preparation } from './preparation.ts';
+import {
+  hasAllSumsStored,
+  hasGrownLimit,
+  needsEarlierTasks,
+  partsIn,
+  withoutSums,
+  type Preparation,
+} from './preparation.ts';
 import { costOf, obstacleTo, specOf, type QuoteContext, type Terms } from './quote-context.ts';
 import type { StoredTask, TaskRunner } from './runner.ts';
 import { sitesIn } from './sites/context.ts';
@@ -89,9 +96,10 @@ const prepareChosen = async (
   report: Report,
   options: QuoteRequest,
   context: QuoteContext,
+  now: Date,
   runner: Pick<TaskRunner, 'stored' | 'lookUp'>,
 ): Promise<Preparation> => {
-  const request = budgetRequestOf(options, context);
+  const request = budgetRequestOf(options, context, now);
   const { joined } = context.terms;
   const setting = {
     ...context.setting,
@@ -123,10 +131,11 @@ export const quoteOf = async (
   now: Date,
   runner: Pick<TaskRunner, 'stored' | 'lookUp'> = NOTHING_STORED,
 ): Promise<ReportQuote> => {
-  const preparation = await prepareChosen(report, options, quoteContext, runner);
+  const preparation = await prepareChosen(report, options, quoteContext, now, runner);
   const requests = plannedRequests(preparation);
   const obstacle = obstacleTo(requests, quoteContext);
-  if (obstacle?.code === 'FeeAboveMaximum' && preparation.pricing?.sizedToSave.size) {
+  const maySaveFees = Boolean(preparation.pricing?.sizedToSave.size) || hasGrownLimit(preparation);
+  if (obstacle?.code === 'FeeAboveMaximum' && maySaveFees) {
     const setting = { ...quoteContext.setting, savesFees: true };
     return quoteOf(report, options, { ...quoteContext, setting }, now, runner);
   }
@@ -136,7 +145,8 @@ export const quoteOf = async (
   const forecasts = forecastIn(preparation, quoteContext);
   const notes = [
     ...partsIn(preparation).flatMap(roundedBounds),
-    ...(pace ? [pace] : []),
+    // A limit that has grown falls again as the budget is used, so it foretells no shortage.
+    ...(pace && !hasGrownLimit(preparation) ? [pace] : []),
     ...requests.flatMap((request) => deprecationsIn(specOf(request, quoteContext), quoteContext)),
     ...forecasts.flatMap(({ warnings }) => warnings),
   ];

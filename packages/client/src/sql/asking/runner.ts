@@ -36,7 +36,7 @@ export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan' | 'his
   /** The names of a join's Vaults. */
   readonly joined?: readonly string[] | undefined;
   readonly noiseShares?: NoiseShares | undefined;
-  /** Set on a stored result: the warning that a Vault has announced a later period since. */
+  /** Set on a stored result: the warning that asking again may cover more Vaults, columns or records. */
   readonly outdated?: Note | undefined;
   /** Say that a known fault has touched a stored result. */
   readonly faultNotes?: readonly Note[] | undefined;

@@ -84,8 +84,9 @@ export const closingLines = (
   if (tool === 'study') return clipping.length > 0 ? [clipping.join(' ')] : [];
   const notes = taskNotes(answer, now);
   const provisional = notes.some(({ code }) => code === 'provisional-result') ? ['Provisional.'] : [];
+  const unknown = notes.some(({ code }) => code === 'imports-unknown') ? ['Later imports are unknown.'] : [];
   return [
     ...textsOf(briefNotes(notes)),
-    [...costSentences(answer, now), ...provisional, ...clipping, 'See --notes.'].join(' '),
+    [...costSentences(answer, now), ...unknown, ...provisional, ...clipping, 'See --notes.'].join(' '),
   ];
 };

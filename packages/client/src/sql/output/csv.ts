@@ -6,7 +6,16 @@ import { isNumberColumn, type ResultColumn, type ResultValue } from '@scs/statis
 import { withoutFormulas } from '@scs/runtime';
 import { boundPhrase } from './bounds.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTrial } from './printable-answer.ts';
-import { distinctNames, figuresOf, isFaintRow, mayBeBiased, plainText, shownRows, type ShownRow } from './values.ts';
+import {
+  distinctNames,
+  figuresOf,
+  isFaintRow,
+  isMarked,
+  mayBeBiased,
+  plainText,
+  shownRows,
+  type ShownRow,
+} from './values.ts';
 import { unsuppliedCsv } from '../../result/unsupplied.ts';
 
 /**
@@ -31,6 +40,7 @@ interface Section {
 /** A column of the result, with its place and its name from `distinctNames`. */
 interface NamedColumn extends ResultColumn {
   readonly index: number;
+  readonly hidesNoise: boolean;
 }
 
 const single = (head: string, fieldOf: (row: ShownRow) => Field): Section => ({
@@ -41,13 +51,18 @@ const single = (head: string, fieldOf: (row: ShownRow) => Field): Section => ({
 const constant = (head: string, field: Field): Section => single(head, () => field);
 
 /** A noised number and the two ends of its interval. An open end is empty. */
-const withInterval = (name: string, valueOf: (row: ShownRow) => ResultValue | undefined): Section => ({
+const withInterval = (
+  name: string,
+  hidesNoise: boolean,
+  valueOf: (row: ShownRow) => ResultValue | undefined,
+): Section => ({
   heads: [name, `${name}_low`, `${name}_high`],
   fieldsOf: (row) => {
     const noised = valueOf(row);
     if (!noised?.interval || noised.text === null) return ['', '', ''];
     const { value, low, high, decimals } = figuresOf(noised.text, noised.interval);
-    return [value, low, high].map((number) => (Number.isFinite(number) ? number.toFixed(decimals) : ''));
+    const shown = hidesNoise && isMarked(noised) ? NaN : value;
+    return [shown, low, high].map((number) => (Number.isFinite(number) ? number.toFixed(decimals) : ''));
   },
 });
 
@@ -57,9 +72,9 @@ const plainField = (column: ResultColumn, { text }: ResultValue): string => {
 };
 
 const valueSections = (column: NamedColumn): Section[] => {
-  const { name, index, unit } = column;
+  const { name, index, unit, hidesNoise } = column;
   if (!hasInterval(column)) return [single(name, ({ values }) => plainField(column, values[index]!))];
-  const number = withInterval(name, ({ values }) => values[index]);
+  const number = withInterval(name, hidesNoise, ({ values }) => values[index]);
   return unit === undefined ? [number] : [number, constant(`${name}_unit`, textField(unit))];
 };
 
@@ -112,7 +127,7 @@ const trialSections = ({ name, index }: NamedColumn, { runs }: PrintableTrial): 
 };
 
 const clippedSections = (column: NamedColumn): Section[] => [
-  withInterval(`${column.name}_clipped`, ({ values }) => values[column.index]?.clipped),
+  withInterval(`${column.name}_clipped`, column.hidesNoise, ({ values }) => values[column.index]?.clipped),
   constant(`${column.name}_bound`, textField(boundPhrase(column))),
 ];
 
@@ -126,9 +141,11 @@ const typicalWidthSection = ({ name, index }: NamedColumn): Section =>
 const faintSection = (names: readonly string[], head = 'faint'): Section =>
   names.includes(head) ? faintSection(names, `${head}_`) : single(head, ({ values }) => isFaintRow(values));
 
-const sectionsOf = (table: PrintableTable, trial: PrintableTrial | undefined): Section[] => {
+type CsvStyle = Pick<PrintableAnswer, 'trial' | 'hidesNoise'>;
+
+const sectionsOf = (table: PrintableTable, { trial, hidesNoise = false }: CsvStyle): Section[] => {
   const names = distinctNames(table.result.columns);
-  const columns = table.result.columns.map((column, index) => ({ ...column, name: names[index]!, index }));
+  const columns = table.result.columns.map((column, index) => ({ ...column, name: names[index]!, index, hidesNoise }));
   const noised = columns.filter(hasInterval);
   const isFiltered = table.result.ranking?.missedByFilter !== undefined;
   const sections = [
@@ -149,14 +166,14 @@ const sectionsOf = (table: PrintableTable, trial: PrintableTrial | undefined): S
   return sections;
 };
 
-export const tableCsv = (table: PrintableTable, trial: PrintableTrial | undefined, rows = shownRows(table)): string => {
-  const sections = sectionsOf(table, trial);
+export const tableCsv = (table: PrintableTable, style: CsvStyle, rows = shownRows(table)): string => {
+  const sections = sectionsOf(table, style);
   const header = sections.flatMap(({ heads }) => heads.map(textField)).join(',');
   const lines = rows.map((row) => sections.flatMap(({ fieldsOf }) => fieldsOf(row)).join(','));
   return [header, ...lines].join('\n');
 };
 
-export const csvTables = ({ files, tables, trial }: PrintableAnswer): string[] =>
-  files ? [files.csv()] : tables.map((table) => tableCsv(table, trial));
+export const csvTables = (answer: PrintableAnswer): string[] =>
+  answer.files ? [answer.files.csv(answer.hidesNoise)] : answer.tables.map((table) => tableCsv(table, answer));
 
 export const answerCsv = (answer: PrintableAnswer): string => csvTables(answer).join('\n\n');

@@ -60,7 +60,7 @@ test('a target makes the cost a limit, and a mean names both of its sums', async
     expect.arrayContaining([
       containing('price|at most'),
       containing('budget|at most 10%'),
-      'target error|5% of a typical cell',
+      'target error|5 to 8% of a typical cell',
       containing('warning|2 Vaults can answer'),
       '3 cells',
     ]),

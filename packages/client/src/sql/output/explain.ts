@@ -9,6 +9,7 @@ import type { ExpectedError, Explanation } from '../../api/explanation.ts';
 import { listed } from '../../task/vault-availability.ts';
 import { hasAllSumsStored, needsEarlierTasks, partsIn, type Preparation } from '../asking/preparation.ts';
 import { likelyRho, type ColumnForecast, type StatementForecast } from '../asking/forecast.ts';
+import { DEFAULT_ERROR } from '../asking/budget-request.ts';
 import { expectedMiss } from '../asking/budget/missed-target.ts';
 import { percentOfEpoch, shareOfBudget, type QuoteContext } from '../asking/quote-context.ts';
 import { generalNotes, mayCostLess, type ReportQuote } from '../asking/quote.ts';
@@ -97,9 +98,10 @@ const targetLines = (preparation: Preparation, quoteContext: QuoteContext, tool:
     likely === undefined
       ? atLimit
       : `; by earlier answers this will take about ${percentOfEpoch(likely, quoteContext)}`;
+  const target = pricing.isRequired ? `${formatRoughly(100 * pricing.error)}%` : DEFAULT_ERROR;
   const miss = expectedMiss(preparation);
   return [
-    line('target error', `${formatRoughly(100 * pricing.error)}% of a typical cell${cost}`),
+    line('target error', `${target} of a typical cell${cost}`),
     ...(miss ? [line('warning', messageIn(tool, miss))] : []),
   ];
 };

@@ -7,7 +7,9 @@ import { ageSeconds, taskNotes } from './notes.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTask } from './printable-answer.ts';
 import { clippedFigures, distinctNames, figuresOf, isMarked, mayBeBiased, plainText, typeName } from './values.ts';
 
-const valueJson = (column: ResultColumn, shown: ResultValue): Row[string] => {
+const valueJson = (column: ResultColumn, shown: ResultValue, hidesNoise: boolean): Row[string] => {
+  // JSON writes NaN as null.
+  const unlessNoise = (number: number, of: ResultValue): number => (hidesNoise && isMarked(of) ? NaN : number);
   const { text, interval } = shown;
   if (text === null) return null;
   if (interval) {
@@ -15,14 +17,17 @@ const valueJson = (column: ResultColumn, shown: ResultValue): Row[string] => {
     const unbiased = interval.unbiased && figuresOf(text, interval.unbiased);
     const clipped = clippedFigures(shown);
     return {
-      value,
+      value: unlessNoise(value, shown),
       low,
       high,
+      ...(shown.raw !== undefined && { raw: figuresOf(shown.raw, interval).value }),
       ...(isMarked(shown) && { mostlyNoise: true }),
       ...(shown.isFaint && { faint: true }),
       ...(mayBeBiased(column, shown) && { noiseOnly: true }),
       ...(unbiased && { unbiased: { low: unbiased.low, high: unbiased.high } }),
-      ...(clipped && { clipped: { value: clipped.value, low: clipped.low, high: clipped.high } }),
+      ...(clipped && {
+        clipped: { value: unlessNoise(clipped.value, shown.clipped!), low: clipped.low, high: clipped.high },
+      }),
       ...shown.trial,
     };
   }
@@ -30,7 +35,7 @@ const valueJson = (column: ResultColumn, shown: ResultValue): Row[string] => {
   return type === 'number' ? Number(text) : type === 'boolean' ? text === 't' : plainText(column, text);
 };
 
-const statementJson = (table: PrintableTable): Statement => {
+const statementJson = (table: PrintableTable, hidesNoise: boolean): Statement => {
   const { title, sql, result, bounds, tasks, notes, intervalsCover = 'noise' } = table;
   const { columns, rows, cells, suppressed, scaledDown, clipped } = result;
   const names = distinctNames(columns);
@@ -44,7 +49,9 @@ const statementJson = (table: PrintableTable): Statement => {
       noised: column.noised,
       ...(column.bounds && { bound: boundPhrase(column) }),
     })),
-    rows: rows.map((row) => Object.fromEntries(row.map((value, i) => [names[i]!, valueJson(columns[i]!, value)]))),
+    rows: rows.map((row) =>
+      Object.fromEntries(row.map((value, i) => [names[i]!, valueJson(columns[i]!, value, hidesNoise)])),
+    ),
     intervalsCover,
     cells,
     suppressed,
@@ -82,9 +89,9 @@ const taskJson = (printable: PrintableTask, now: Date): AnsweringTask => {
   };
 };
 
-export const answerOf = ({ warnings, tables, tasks }: PrintableAnswer, now: Date): PlainAnswer => ({
+export const answerOf = ({ warnings, tables, tasks, hidesNoise = false }: PrintableAnswer, now: Date): PlainAnswer => ({
   warnings: textsOf(warnings),
-  statements: tables.map(statementJson),
+  statements: tables.map((table) => statementJson(table, hidesNoise)),
   tasks: tasks.map((task) => taskJson(task, now)),
 });
 
@@ -98,7 +105,7 @@ export const allNotesOf = (answer: PrintableAnswer, now: Date): CodedNote[] => [
 ];
 
 export const answerJson = (answer: PrintableAnswer, now: Date): object => {
-  const { files, trial } = answer;
-  const fields = files ? (JSON.parse(files.json()) as object) : { trial, ...answerOf(answer, now) };
+  const { files, trial, hidesNoise } = answer;
+  const fields = files ? (JSON.parse(files.json(hidesNoise)) as object) : { trial, ...answerOf(answer, now) };
   return { ...fields, allNotes: allNotesOf(answer, now) };
 };

@@ -34,7 +34,7 @@ import type { PrintableAnswer, PrintableTask, PrintableTrial } from './printable
 import { faintNotes, rankingNotes } from './ranking-notes.ts';
 import { samplingNotes, unsampledNote } from './sampling.ts';
 import { estimateNotes, biasNotes, peopleText, unevenNotes, unmeasuredNotes } from './clipping-notes.ts';
-import { incompleteNotes, OF_PILOT, PROVISIONAL, unconfirmedNotes } from '../../result/notes.ts';
+import { IMPORTS_UNKNOWN, incompleteNotes, OF_PILOT, PROVISIONAL, unconfirmedNotes } from '../../result/notes.ts';
 import { messageIn, type Tool } from './tools.ts';
 import { binsNotes } from './bins-note.ts';
 
@@ -73,6 +73,8 @@ const suppressionNote = ({ statement, answers, result }: AnsweredStatement): Not
       ),
     ];
   const computed = statement.columns.filter(({ direct, measures }) => !direct && measures.length > 0);
+  if (computed.length === 0 && result.hidesOnlyOuterCells)
+    return [noteOf('no-other-cells', `No other cell stood out. ${text}`)];
   if (computed.length === 0 || result.cells === 1) return [noteOf('cells-suppressed', text)];
   const columns = computed.map(({ name }) => name);
   return [noteOf('cells-suppressed', `${text} Totals and ranks leave them out.`, { columns })];
@@ -213,6 +215,13 @@ const borrowingNote = ({ answers }: AnsweredStatement): Note[] => {
   return borrows ? [noteOf('bound-borrowed', text)] : [];
 };
 
+const shrinkingNote = ({ columns, rows }: StatementResult): Note[] => {
+  const names = columns.filter((_, i) => rows.some((row) => row[i]!.raw !== undefined)).map(({ name }) => name);
+  if (names.length === 0) return [];
+  const text = `The cells behind ${names.join(', ')} are shrunk toward the table's pattern, each by at most one deviation of its noise. Intervals and totals are unchanged. JSON has each number without this, as raw.`;
+  return [noteOf('cells-shrunk', text, { columns: names })];
+};
+
 const SPACES_AND_CONTROLS = /[\s\p{C}]+/gu;
 
 /** The gravest note comes first. */
@@ -232,6 +241,7 @@ export const statementNotes = (answered: AnsweredStatement): Note[] => [
   ...faintNotes(answered.result),
   ...dominanceNote(answered),
   ...estimateNotes(answered.result),
+  ...shrinkingNote(answered.result),
   ...borrowingNote(answered),
   ...samplingNotes(answered.statement),
   ...matchingNote(answered),
@@ -355,5 +365,6 @@ export const taskNotes = (answer: PrintableAnswer, now: Date, tool = answer.tool
   ...unsampledNote(answer),
   ...(answer.trial ? [trialNote(answer.trial)] : answer.tasks.map((task) => taskNote(task, now, tool))),
   ...(answer.tasks.some(({ purpose, provisional }) => purpose === 'answer' && provisional) ? [PROVISIONAL] : []),
+  ...(answer.tasks.some(({ mayBeOutdated }) => mayBeOutdated) ? [IMPORTS_UNKNOWN] : []),
   ...(answer.tasks.some(isPilot) ? [OF_PILOT] : []),
 ];

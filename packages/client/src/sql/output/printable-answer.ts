@@ -75,6 +75,8 @@ export interface PrintableAnswer {
   readonly tables: readonly PrintableTable[];
   /** Those that were paid for come first. */
   readonly tasks: readonly PrintableTask[];
+  /** Set if CSV and JSON leave out each number that is mostly noise. Its interval stays. */
+  readonly hidesNoise?: boolean;
   /** A result of `spec.query` or `spec.compute` has files of its own form, which programs read. */
-  readonly files?: { readonly json: () => string; readonly csv: () => string };
+  readonly files?: Readonly<Record<'json' | 'csv', (hidesNoise?: boolean) => string>>;
 }

@@ -22,6 +22,7 @@ import {
   levelsOf,
   withoutCells,
   withoutFaintCells,
+  withoutLuckySums,
   type Levels,
 } from './suppression.ts';
 import { isAdditive } from './statistics.ts';
@@ -84,8 +85,9 @@ const refined = (
   released: DerivableAnswer,
 ): Pick<NoisedTable, 'answer' | 'levels' | 'hasFaintCells' | 'shownFaint' | 'isRuledOut'> => {
   const mayShowFaint = showsFaintCells && suitsFaintCells(aggregate);
+  const clearOrCounted = withoutLuckySums(released);
   const without = (ruledOut: readonly boolean[]) => {
-    const possible = withoutCells(released, ruledOut);
+    const possible = withoutCells(clearOrCounted, ruledOut);
     const impossible = ruledOut.filter(Boolean).length;
     const levels = levelsOf(possible, allowsForSelection, aggregates.length, impossible);
     const shownFaint = mayShowFaint && levels ? faintCells(possible, levels) : [];

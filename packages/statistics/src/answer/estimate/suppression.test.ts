@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { Z95 } from '../../numbers/gaussian.ts';
+import { seededNormal, Z95 } from '../../numbers/gaussian.ts';
 import type { DerivableAnswer } from './roll-up.ts';
-import { afterSelection, hiddenPeople, levelsOf, withoutFaintCells } from './suppression.ts';
+import { afterSelection, hiddenPeople, levelsOf, withoutFaintCells, withoutLuckySums } from './suppression.ts';
 import { about } from '../../testing/about.ts';
 import { anAnswer, anEstimatedSum, aRelease, noised } from '../testing/made-up.ts';
 
@@ -102,4 +102,22 @@ test('tables share the level, and release 5 keeps its laxer one', () => {
   expect([levelsOf(answer, true, 2)![0], levelsOf(answer, false)![0]]).toEqual(
     about([(0.0025 * 0.841345) / 3, (0.05 * 0.841345) / 2], 6),
   );
+});
+
+test.each([1, 20, 500])('any of %i empty cells is shown for its sum in under 1 of 100 answers', (length) => {
+  const normal = seededNormal(length);
+  const release = { task: 'answer', threshold: 60, showsClearSums: true, plan: { statements: [] } };
+  const shownCells = Array.from({ length: 1000 }, () => {
+    // The first cell has missed the minimum too, and its sum is real.
+    const sums = [8, ...Array.from({ length }, normal)].map((score) => (Math.abs(score) > 3 ? score : null));
+    const people = { values: sums.map((sum) => (sum === null ? null : 10)), deviation: 10 };
+    const { values } = withoutLuckySums({
+      sums: [people, { values: sums, deviation: 1 }],
+      scaledDown: undefined,
+      release,
+    }).sums[0]!;
+    return values.map((count) => count !== null);
+  });
+  expect(shownCells.every(([real]) => real)).toBe(true);
+  expect(shownCells.filter((cells) => cells.includes(true, 1)).length).toBeLessThan(10);
 });

@@ -1,13 +1,14 @@
 /**
  * Finds the faint cells of a table, which noise alone may have lifted over the minimum. Sum 0 counts each cell's
  * people. The Task has already suppressed, as null, each cell whose noised count is below that minimum,
- * `release.threshold`.
+ * `release.threshold`, unless one of its sums is clear (rule S5).
  *
  * Suppressed cells tell how many are nearly empty: if noise lifts one empty cell in three and 100
  * are suppressed, about 50 more pass. A cell is clear if its people or one of its sums stand out
  * among so many, and otherwise faint. Faint cells are shown only if most of them have people.
  */
-import type { Estimate } from '@scs/protocol/sql';
+import { once } from '@scs/protocol/core';
+import { CLEAR_SUM_DEVIATIONS, type Estimate } from '@scs/protocol/sql';
 import { normalTail, Z95 } from '../../numbers/gaussian.ts';
 import { widened } from '../intervals/possible.ts';
 import type { DerivableAnswer } from './roll-up.ts';
@@ -75,7 +76,7 @@ export const hiddenPeople = (
   isRuledOut?: (cell: number) => boolean,
 ): number => {
   const hidden = people!.values.filter((_, cell) => shown.sums[0]!.values[cell] === null && !isRuledOut?.(cell));
-  const counted = total(hidden.map((count) => count ?? release?.threshold ?? 0));
+  const counted = total(hidden.map((count) => Math.max(count ?? 0, release?.threshold ?? 0)));
   return (counted + Z95 * people!.deviation * Math.sqrt(hidden.length)) / hidden.length;
 };
 
@@ -125,6 +126,39 @@ export const withoutCells = (answer: DerivableAnswer, isHidden: readonly boolean
   return { ...answer, sums };
 };
 
+/** Whether the cell has missed the minimum, so that only a sum got it shown. */
+export const isShownBySum = ({ sums, release }: AggregateAnswer, cell: number): boolean =>
+  release?.showsClearSums === true && (sums[0]!.values[cell] ?? Infinity) < release.threshold;
+
+/** The share of tables that may show an empty cell for its sum, on each side of zero. */
+const EMPTY_SUMS_SHOWN = 0.0025;
+
+/**
+ * In deviations, the least sum that shows a cell below the minimum. The aggregator judges each cell alone, and would
+ * show one of 740 empty ones. So this adds Bonferroni's correction over all cells that missed the minimum.
+ */
+const clearSumScore = (answer: AggregateAnswer): number => {
+  const missed = answer.sums[0]!.values.filter((count, cell) => count === null || isShownBySum(answer, cell)).length;
+  const level = EMPTY_SUMS_SHOWN / (missed * (answer.sums.length - 1));
+  return Math.max(
+    CLEAR_SUM_DEVIATIONS,
+    leastZ((z) => normalTail(z) <= level),
+  );
+};
+
+/** Hides the cells below the minimum whose sums may be noise, among so many that are nearly empty. */
+export const withoutLuckySums = (answer: DerivableAnswer): DerivableAnswer => {
+  const [people, ...sums] = answer.sums;
+  const { length } = people!.values;
+  const least = once(() => clearSumScore(answer));
+  const isLucky = (cell: number): boolean =>
+    isShownBySum(answer, cell) && sums.every((sum) => scoreOf(sum, cell, length) < least());
+  return withoutCells(
+    answer,
+    people!.values.map((_, cell) => isLucky(cell)),
+  );
+};
+
 export const withoutFaintCells = (answer: DerivableAnswer, levels: Levels): DerivableAnswer =>
   levels ? withoutCells(answer, faintCells(answer, levels)) : answer;
 
@@ -155,12 +189,21 @@ export const afterSelection = (
 ): EstimatedSum => {
   const { sums } = answer;
   const cutoffs = { alone: cutoffOf(answer, index, levels), besideOthers: cutoffOf(answer, index, undefined) };
+  const cutoffAsClearSum = once(() => {
+    const ofMinimum = (answer.release!.threshold * (answer.bounds?.[index] ?? 0)) / sums[index]!.deviation;
+    return Math.max(ofMinimum, clearSumScore(answer));
+  });
+  const cutoffAt = (cell: number, score: number): number => {
+    // Neither the count nor a sum below its cutoff had a part in showing such a cell.
+    if (isShownBySum(answer, cell)) return index > 0 && score >= cutoffAsClearSum() ? cutoffAsClearSum() : 0;
+    const standsOutAlone =
+      levels && !isFaint?.[cell] && standingOut(sums, levels, cell).every((other) => other === index);
+    return standsOutAlone ? cutoffs.alone : cutoffs.besideOthers;
+  };
   /** How much further the end lies than without suppression. */
   const shiftAt = (cell: number): number => {
     const score = scoreOf(sums[index]!, cell, sums[0]!.values.length);
-    const standsOutAlone =
-      levels && !isFaint?.[cell] && standingOut(sums, levels, cell).every((other) => other === index);
-    const extra = extraReach(score, standsOutAlone ? cutoffs.alone : cutoffs.besideOthers);
+    const extra = extraReach(score, cutoffAt(cell, score));
     return extra === undefined ? 0 : (-sum.value(cell) * extra) / score;
   };
   const draws = (cell: number): number[] => {

@@ -28,6 +28,8 @@ export interface ShownInterval extends Interval {
 export interface ShownValue {
   /** In PostgreSQL's text format. */
   readonly text: string | null;
+  /** Set if the number is shrunk: its text without that. The interval is that of this number. */
+  readonly raw?: string | undefined;
   /** The 95 % interval of a noised number. */
   readonly interval?: ShownInterval | undefined;
   /**

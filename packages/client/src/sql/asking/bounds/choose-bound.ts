@@ -136,6 +136,12 @@ const expectedError = ({ bound, noiseFactor, doubt }: BoundChoice, noise: number
 export const expectedHalfWidth = ({ bound, noiseFactor, doubtHalfWidth }: BoundChoice, noise: number): number =>
   Math.hypot(Z95 * noise * bound * noiseFactor, doubtHalfWidth);
 
+/** Under this choice, `expectedHalfWidth` is that of the expected error. */
+export const withoutFarTails = (choice: BoundChoice): BoundChoice => ({
+  ...choice,
+  doubtHalfWidth: Z95 * choice.doubt,
+});
+
 /** The choice with the least expected error. */
 export const chooseBound = (histogram: NormHistogram, sum: SumLimits, cells: number, noise: number): BoundChoice =>
   boundChoices(histogram, sum, cells).toSorted((a, b) => expectedError(a, noise) - expectedError(b, noise))[0]!;

@@ -111,7 +111,7 @@ export const usableHistograms = (
   );
 };
 
-type Sizing = Pick<Pricing, 'toSize' | 'isRequired' | 'pacing'>;
+type Sizing = Pick<Pricing, 'toSize' | 'mayStop'>;
 
 /** The facts about a whole report that decide which of its sums get a histogram. */
 interface SearchNeeds {
@@ -130,7 +130,7 @@ const budgetWeightOf = (key: string, budget: AggregateBudget, needs: SearchNeeds
     if (unknownSums(budget).length === 0) return main;
     // This histogram only shows the sum's size. It needs the main weight only if that size may lead
     // to a refusal of the question.
-    return pricing.isRequired || pricing.pacing ? main : side;
+    return pricing.mayStop ? main : side;
   }
   const isPeopleCount = key === budget.aggregate.sumKeys[0];
   return isPeopleCount && wantsPeopleNorms(budget) && !measuredKeys.includes(key) ? side : 0;

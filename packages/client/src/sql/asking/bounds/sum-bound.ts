@@ -5,6 +5,7 @@
  * Values with a declared range may be centred: ages of 0 to 100 are added up as -50 to 50. Their
  * bound is then the range's `reach`, which is half its width.
  */
+import type { Note } from '@scs/protocol/core';
 import { boundOnGrid } from '@scs/protocol/rules';
 import { type JoinMember, binCount, cellCount, type Contribution } from '@scs/protocol/sql';
 import {
@@ -38,7 +39,7 @@ import {
   type PrivateSum,
   type Report,
 } from '@scs/planner';
-import { BOUND_CHOICE, DEFAULT_LIMIT, RANGE_CHOICE, ROW_LIMIT } from '@scs/statistics/tuning';
+import { BOUND_CHOICE, DEFAULT_LIMIT, RANGE_CHOICE, ROW_LIMIT, TARGET_ERROR } from '@scs/statistics/tuning';
 import { UsageError } from '../../../errors.ts';
 import type { PostProcessor } from '../post-processor.ts';
 import {
@@ -65,6 +66,8 @@ export interface KnownBounds {
 }
 
 export interface Setting {
+  /** The warnings of the stored answers that its subqueries took. */
+  readonly outdated?: readonly Note[];
   /** Set for a report with GROUP BY vault. */
   readonly sites?: Sites | undefined;
   /** The Vaults of a join, once they are chosen. */
@@ -80,7 +83,7 @@ export interface Setting {
   readonly needsApproval?: boolean;
   /** Set where no first Task may run, so that declared ranges are the bounds. */
   readonly keepsRanges?: boolean;
-  /** Set if the maximum fee has no room for a first Task that only saves budget. */
+  /** Set if the maximum fee has no room for a first Task that only saves budget, or for a limit that has grown. */
   readonly savesFees?: boolean;
   /** Set if the question may buy what clipping took from each cell. */
   readonly hasCellLosses?: boolean;
@@ -256,9 +259,7 @@ const prefersRowLimit = (bounding: Bounding, index: number, histogram: NormHisto
   // No typical cell is smaller. A guess would let the limit's noise spoil a table of many equal cells.
   const leastCell = quantilesOf(smooth, ({ amount }) => amount)(0.5) / cells;
   const isSmallGroup = quantilesOf(smooth, ({ counts }) => total(counts))(0.5) <= DEFAULT_LIMIT.smallGroup;
-  return (
-    halfWidthAtLimit <= leastCell * (isSmallGroup ? ROW_LIMIT.affordable.inSmallGroup : ROW_LIMIT.affordable.usual)
-  );
+  return halfWidthAtLimit <= leastCell * (isSmallGroup ? ROW_LIMIT.inSmallGroup : TARGET_ERROR.byDefault);
 };
 
 /**

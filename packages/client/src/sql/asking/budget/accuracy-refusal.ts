@@ -6,21 +6,21 @@
  * the sum's bound, and shows how large the cells are. So a question can be judged twice: by a
  * forecast before the histograms, and by the histograms afterwards.
  *
- * An error is the half width of the 95 % interval, as a share of a typical cell. `pricing` has the
- * target error: `isRequired` says that the user named it, and `pacing` is set with `--questions`.
+ * An error is expected in 95 of 100 cases, as a share of a typical cell. `pricing` has the target
+ * error, and `isRequired` says that the user named it.
  */
 import { ifSettable, mention, msg, type Message } from '@scs/protocol/core';
 import { budgetName } from '@scs/protocol/governance';
 import { populationOf } from '@scs/statistics/answer';
 import { total, Z95 } from '@scs/statistics/numbers';
 import { sizedAs, type PrivateAggregate, type Report } from '@scs/planner';
-import { ALL_NOISE, BOUND_SEARCH, PACING, TARGET_ERROR } from '@scs/statistics/tuning';
+import { ALL_NOISE, BOUND_SEARCH, TARGET_ERROR } from '@scs/statistics/tuning';
 import { ScsError } from '../../../errors.ts';
 import { possibleCellsIn, unitNoise } from '../bounds/sum-bound.ts';
 import { bestCaseFactor, errorAt, leastError, rhoForError, type Knowledge } from './expected-error.ts';
-import { percent } from './rounding.ts';
-import { evenBudget, type AggregateBudget, type Basis } from './split.ts';
-import { isEarlierBlurred, type Pricing } from './target-error.ts';
+import { largestShare, percent } from './rounding.ts';
+import { evenBudget, sharesOf, type AggregateBudget, type Basis } from './split.ts';
+import { areLarge, isEarlierBlurred, judgedFor, type Pricing } from './target-error.ts';
 
 /** The parts of a preparation by which a question is judged. */
 interface Judged extends Knowledge {
@@ -49,24 +49,43 @@ const allowedError = (limit: AggregateBudget, pricing: Pricing, knowledge: Knowl
     return (needsBound || needsSize) && !knowledge.known.histograms.has(key);
   });
   if (awaitingHistogram.some(([i]) => isEarlierBlurred(limit, i, knowledge))) return Infinity;
-  const isForecast = awaitingHistogram.length > 0;
-  if (isRequired) return error * (isForecast ? TARGET_ERROR.refusalMargin : 1);
-  return error * (isForecast ? PACING.useless.byForecast : PACING.useless.byHistogram);
+  if (!isRequired) return error * TARGET_ERROR.useless;
+  return error * (awaitingHistogram.length > 0 ? TARGET_ERROR.refusalMargin : 1);
 };
 
-const adviceFor = (limit: AggregateBudget, pricing: Pricing, preparation: Judged): Message => {
-  const { aggregate } = limit;
-  if (errorAt(aggregate, pricing.epochRho, preparation) === undefined)
+/** Names the budget that gives the target error to this same question. */
+const adviceFor = (
+  { aggregate, rho }: AggregateBudget,
+  error: number,
+  pricing: Pricing,
+  preparation: Judged,
+): Message => {
+  const { share } = sharesOf(preparation.report.statements).find((one) => one.aggregate.key === aggregate.key)!;
+  // The aggregate gets this rho of a whole budget, beside the other statements and a new search for bounds.
+  const ofWhole = share * (1 - BOUND_SEARCH.share) * pricing.epochRho;
+  const most = largestShare(pricing);
+  const best = errorAt(aggregate, most * ofWhole, preparation);
+  if (best === undefined)
     return msg`The Vaults hold too few people for it. It needs a larger ${mention('budget')} or coarser cells.`;
-  const needed = rhoForError(aggregate, pricing.error, pricing.epochRho, preparation);
-  if (pricing.isRequired && needed >= pricing.epochRho)
-    return msg`No budget is enough. It needs a larger ${mention('within')}, ${OTHER_WAYS}.`;
-  // This scales the aggregate's need up to the whole report, adds the share of a new search for
-  // bounds, and expresses it as a part of the submitter's budget (`epochRho`).
-  const budget = (preparation.budgetRequest.rho * needed) / limit.rho / (1 - BOUND_SEARCH.share) / pricing.epochRho;
   const larger = msg`It needs a larger ${mention('budget')}, ${OTHER_WAYS}.`;
-  const enough = msg`About ${mention('budget', percent(budget))} would give ±${percent(pricing.error)}. It needs less with ${OTHER_WAYS}.`;
-  return needed < pricing.epochRho && budget < 1 ? ifSettable(enough, larger) : larger;
+  if (best === Infinity) {
+    const { limit, budgetRequest } = preparation;
+    const usual = msg`Try ${mention('budget', percent(budgetRequest.rho / pricing.epochRho))}, ${OTHER_WAYS}.`;
+    const advice = limit < budgetRequest.rho ? ifSettable(usual, larger) : larger;
+    return msg`Too few people stand out from the noise to name a price. ${advice}`;
+  }
+  const foretold = best > pricing.error ? Infinity : rhoForError(aggregate, pricing.error, most * ofWhole, preparation);
+  // The forecast keeps the doubt of today's histogram, but a larger budget buys a clearer one.
+  const scaled = pricing.isRequired ? Infinity : rho * (error / pricing.error) ** TARGET_ERROR.pricePower;
+  const needed = Math.min(foretold, scaled) / ofWhole;
+  if (needed <= most) {
+    const enough = msg`About ${mention('budget', percent(needed))} would give ±${percent(pricing.error)}.`;
+    return ifSettable(msg`${enough} It needs less with ${OTHER_WAYS}.`, larger);
+  }
+  if (pricing.isRequired) return msg`No budget is enough. It needs a larger ${mention('within')}, ${OTHER_WAYS}.`;
+  const atMost = Math.min(best, error * (rho / ofWhole / most) ** (1 / TARGET_ERROR.pricePower));
+  const even = msg`Even ${mention('budget', percent(most))} would give about ±${percent(atMost)}.`;
+  return ifSettable(msg`${even} It needs ${OTHER_WAYS}.`, larger);
 };
 
 /**
@@ -104,26 +123,21 @@ const isAllNoise = ({ aggregate, rho }: AggregateBudget, knowledge: Knowledge): 
 };
 
 const allNoiseRefusal = (preparation: Judged, { epochRho, period }: Pricing): Message | undefined => {
-  const { budgets, reused, budgetRequest } = preparation;
+  const { budgets, budgetRequest } = preparation;
   // Under a lowered limit, the histogram can miss people whom the usual limit would show.
   if (preparation.limit < budgetRequest.rho) return undefined;
-  // A reused answer is not judged here, so the report may be more than noise.
-  if (reused.size > 0 || !budgets.every((limit) => isAllNoise(limit, preparation))) return undefined;
-  const share = percent(budgetRequest.rho / epochRho);
+  if (!budgets.every((limit) => isAllNoise(limit, preparation))) return undefined;
+  const share = percent(preparation.limit / epochRho);
   const cells = budgets.some(({ aggregate }) => possibleCellsIn(aggregate) > 1) ? ', ask for coarser cells,' : '';
   return msg`Too few people add to this, so it would probably be all noise with ${share} of ${budgetName(period)}. Loosen its conditions${cells} or give a larger ${mention('budget')}.${ifSettable(msg` With ${mention('budget', share)} it is asked anyway.`)}`;
 };
 
-/** Refuses if the policy's least charge alone is more than budget pacing gives a question. */
-const leastChargeRefusal = (
-  { bounds }: Judged,
-  { pacing, leastCharge, epochRho, period }: Pricing,
-): Message | undefined => {
-  const tasks = bounds ? 2 : 1;
-  const charge = tasks * leastCharge;
-  if (pacing && charge > pacing.cap)
-    return msg`The policy charges this at least ${percent(charge / epochRho)} of ${budgetName(period)}, and one of ${pacing.questions} questions may take ${percent(pacing.cap / epochRho)}. Lower ${mention('questions')}, and ask several statements as one report.`;
-  return undefined;
+/** Refuses if the policy's least charge alone is more than `--questions` gives a question. */
+const leastChargeRefusal = ({ bounds, limit }: Judged, pricing: Pricing): Message | undefined => {
+  const { questions, leastCharge, epochRho, period } = pricing;
+  const charge = (bounds ? 2 : 1) * leastCharge;
+  if (questions === undefined || charge <= limit) return undefined;
+  return msg`The policy charges this at least ${percent(charge / epochRho)} of ${budgetName(period)}, and one of ${questions} questions may take ${percent(limit / epochRho)}. Lower ${mention('questions')}, and ask several statements as one report.`;
 };
 
 const statementName = ({ statements }: Report, aggregate: PrivateAggregate): string => {
@@ -135,7 +149,7 @@ const statementName = ({ statements }: Report, aggregate: PrivateAggregate): str
 const isVouchedFor = ({ aggregate, rho }: AggregateBudget, { error }: Pricing, knowledge: Knowledge): boolean => {
   if (!aggregate.sumKeys.some((key) => knowledge.earlier.get(key)?.cellSize !== undefined)) return false;
   const withoutHistograms = { ...knowledge, known: { ...knowledge.known, histograms: new Map() } };
-  return (errorAt(aggregate, rho, withoutHistograms) ?? Infinity) <= error * PACING.useless.byForecast;
+  return (errorAt(aggregate, rho, withoutHistograms) ?? Infinity) <= error * TARGET_ERROR.useless;
 };
 
 /** Refuses if the aggregate's error would be too large even with all of its limit. */
@@ -154,26 +168,27 @@ const largeErrorRefusal = (limit: AggregateBudget, pricing: Pricing, preparation
   const subject = statementName(preparation.report, aggregate);
   const atBest = isSizeKnown ? '' : ' at best';
   const outcome = error < 1 ? `have an error of ±${percent(error)}${atBest}` : 'be mostly noise';
-  const share = percent(preparation.budgetRequest.rho / pricing.epochRho);
-  const taker = pricing.pacing ? `one of ${pricing.pacing.questions} questions` : 'it';
-  const advice = adviceFor(limit, pricing, preparation);
+  const share = percent(preparation.limit / pricing.epochRho);
+  const taker = pricing.questions === undefined ? 'it' : `one of ${pricing.questions} questions`;
+  const advice = adviceFor(limit, error, pricing, preparation);
   return msg`${subject} would ${outcome} with the ${share} of ${budgetName(pricing.period)} that ${taker} may take. ${advice}`;
 };
 
 const refusalText = (preparation: Judged): Message | undefined => {
-  const { pricing, budgets } = preparation;
+  const { pricing, budgets, reused, report } = preparation;
   if (!pricing || budgets.length === 0) return undefined;
-  // One small Vault must not cost the others their rows.
-  if (!pricing.isRequired && preparation.report.only) return undefined;
-  if (!pricing.isRequired && !pricing.pacing) return allNoiseRefusal(preparation, pricing);
-  const tooExpensive = leastChargeRefusal(preparation, pricing);
+  const tooExpensive = pricing.mayStop ? leastChargeRefusal(preparation, pricing) : undefined;
   if (tooExpensive) return tooExpensive;
-  const judged = budgets.filter(({ aggregate: { key } }) => pricing.priced.has(key) && !pricing.sizedToSave.has(key));
-  for (const limit of judged) {
-    const tooInaccurate = largeErrorRefusal(limit, pricing, preparation);
-    if (tooInaccurate) return tooInaccurate;
-  }
-  return pricing.isRequired ? undefined : allNoiseRefusal(preparation, pricing);
+  const refusals = budgets.map((limit) => {
+    const { key } = limit.aggregate;
+    // Among few people, a Task that only saves budget is too noisy to refuse by.
+    const isJudged = pricing.mayStop && pricing.priced.has(key) && (areLarge(pricing) || !pricing.sizedToSave.has(key));
+    return isJudged ? largeErrorRefusal(limit, pricing, judgedFor(pricing, preparation)) : undefined;
+  });
+  if (pricing.isRequired) return refusals.find(Boolean);
+  // One narrow statement must not cost a report its other answers, nor one small Vault the other Vaults' rows.
+  if (reused.size > 0 || report.only) return undefined;
+  return refusals.every(Boolean) ? refusals[0] : allNoiseRefusal(preparation, pricing);
 };
 
 /** Undefined if the question may be asked, as far as is known yet. */

@@ -5,7 +5,7 @@
  * A histogram counts people by their norm, the length of what they add to all cells. Its `amount`
  * is the sum of those norms. A centred sum adds up distances from the middle of the values' range.
  */
-import { total, Z95, type Interval } from '@scs/statistics/numbers';
+import { total, Z95 } from '@scs/statistics/numbers';
 import {
   centringAt,
   estimatedSums,
@@ -18,7 +18,7 @@ import {
 import { centringOf, momentsAt, type Moments } from '@scs/planner/formats';
 import { isOfPlainSums, type PrivateAggregate } from '@scs/planner';
 import { CELL_SIZE, LOSS } from '@scs/statistics/tuning';
-import { choiceNear, distanceFromMiddle } from '../bounds/choose-bound.ts';
+import { choiceNear, distanceFromMiddle, withoutFarTails } from '../bounds/choose-bound.ts';
 import { possibleCellsIn, halfWidthAt, unitNoise, type Setting, type SumBudget } from '../bounds/sum-bound.ts';
 import { typicalCell, type EarlierResult, type EarlierResults } from '../stored/earlier-results.ts';
 import type { ReleasedAnswer } from '../stored/reuse.ts';
@@ -27,6 +27,8 @@ import { evenBudget, type Basis } from './split.ts';
 /** All that is known before an answer is bought. */
 export interface Knowledge extends Basis {
   readonly earlier: EarlierResults;
+  /** Errors then leave out the intervals' allowance for unlikely tails, which budget hardly narrows. */
+  readonly ignoresFarTails?: boolean;
 }
 
 /** For each sum of an aggregate. Undefined where nothing is known. */
@@ -137,7 +139,10 @@ const expectedSumError = (
 export const expectedErrors = (aggregate: PrivateAggregate, rho: number, knowledge: Knowledge): SumErrors => {
   const { known, setting } = knowledge;
   const histograms = histogramsOf(aggregate, knowledge);
-  const { sums: budgets } = evenBudget(aggregate, rho, { known: { ...known, histograms }, setting });
+  const { sums } = evenBudget(aggregate, rho, { known: { ...known, histograms }, setting });
+  const budgets = sums.map((sum) =>
+    sum.choice && knowledge.ignoresFarTails ? { ...sum, choice: withoutFarTails(sum.choice) } : sum,
+  );
   const sized = { aggregate, budgets, sizes: expectedSizes(aggregate, knowledge) };
   return budgets.map((_, index) => expectedSumError(sized, index, setting));
 };
@@ -148,23 +153,33 @@ interface ShownCells {
   readonly halfWidths: readonly number[];
 }
 
-const halfOf = ({ low, high }: Interval): number => (high - low) / 2;
+/** The half width of a cell's interval. Far tails lengthen only one of its sides. */
+const halfWidthIn = ({ value, interval }: EstimatedSum, cell: number, ignoresFarTails: boolean): number => {
+  const { low, high } = interval(cell);
+  return ignoresFarTails ? Math.min(value(cell) - low, high - value(cell)) : (high - low) / 2;
+};
 
 /**
  * The values and half widths of a sum's unsuppressed cells. A centred sum gives the sums of its
  * values, with the count's part of their mean's error.
  */
-export const shownCells = (aggregate: PrivateAggregate, sums: readonly EstimatedSum[], index: number): ShownCells => {
-  const { noised, value, interval, plain } = sums[index]!;
+export const shownCells = (
+  aggregate: PrivateAggregate,
+  sums: readonly EstimatedSum[],
+  index: number,
+  ignoresFarTails = false,
+): ShownCells => {
+  const { noised, value, plain } = sums[index]!;
+  const halfWidth = (cell: number, sum = index): number => halfWidthIn(sums[sum]!, cell, ignoresFarTails);
   const shown = [...noised.values.keys()].filter((cell) => noised.values[cell] !== null);
   const mean = centredMeanAt(aggregate, index);
-  if (!mean) return { values: shown.map(value), halfWidths: shown.map(interval).map(halfOf) };
+  if (!mean) return { values: shown.map(value), halfWidths: shown.map((cell) => halfWidth(cell)) };
   const count = sums[mean.count]!;
   const { middle, reach } = centringOf(plain?.range ?? mean.declared);
   const distance = (cell: number): number => Math.min(reach, Math.abs(value(cell)) / Math.max(1, count.value(cell)));
   return {
     values: shown.map((cell) => value(cell) + middle * count.value(cell)),
-    halfWidths: shown.map((cell) => Math.hypot(halfOf(interval(cell)), distance(cell) * halfOf(count.interval(cell)))),
+    halfWidths: shown.map((cell) => Math.hypot(halfWidth(cell), distance(cell) * halfWidth(cell, mean.count))),
   };
 };
 
@@ -183,42 +198,49 @@ const derivedSum = (
   aggregate: PrivateAggregate,
   index: number,
   answer: ReleasedAnswer,
+  ignoresFarTails: boolean,
 ): { size: number; halfWidth: number } => {
-  const { values, halfWidths } = shownCells(aggregate, estimatesIn(aggregate, answer), index);
+  const { values, halfWidths } = shownCells(aggregate, estimatesIn(aggregate, answer), index, ignoresFarTails);
   return { size: rootMeanSquare(values), halfWidth: rootMeanSquare(halfWidths) };
 };
 
 /** The half width of a stored sum's intervals, with the doubt about what was added back. */
-export const storedHalfWidth = (aggregate: PrivateAggregate, index: number, answer: ReleasedAnswer): number => {
-  if (answer.rollUp) return derivedSum(aggregate, index, answer).halfWidth;
+export const storedHalfWidth = (
+  aggregate: PrivateAggregate,
+  index: number,
+  answer: ReleasedAnswer,
+  ignoresFarTails = false,
+): number => {
+  if (answer.rollUp) return derivedSum(aggregate, index, answer, ignoresFarTails).halfWidth;
   const bound = answer.bounds[index]!;
   const histogram = answer.histograms?.[index];
   const sum = aggregate.sums[index]!;
   const choice =
     histogram && !sum.isCentred ? choiceNear(bound, histogram, sum, possibleCellsIn(aggregate)) : undefined;
-  return halfWidthAt({ bound, choice }, releasedSum(answer, index).deviation / bound);
+  const judged = choice && ignoresFarTails ? withoutFarTails(choice) : choice;
+  return halfWidthAt({ bound, choice: judged }, releasedSum(answer, index).deviation / bound);
 };
 
 /**
- * Returns the errors of a stored answer. `pricedBy` has the earlier results from which its budget
+ * Returns the errors of a stored answer. `earlier` has the results from which its budget
  * was chosen. If it is given, a sum that turned out smaller than expected has its error measured
  * against the expected size.
  */
 export const storedErrors = (
   aggregate: PrivateAggregate,
   answer: ReleasedAnswer,
-  pricedBy?: EarlierResults,
+  { earlier, ignoresFarTails = false }: Partial<Knowledge> = {},
 ): SumErrors =>
   aggregate.sums.map(({ of, isCentred }, index) => {
     const mean = centredMeanAt(aggregate, index);
     if (of.fn === 'histogram' || (isCentred && !mean)) return undefined;
     const histogram = answer.histograms?.[index] ?? undefined;
     const expected =
-      pricedBy && cellSizeFrom(possibleCellsIn(aggregate), histogram, pricedBy.get(aggregate.sumKeys[index]!));
+      earlier && cellSizeFrom(possibleCellsIn(aggregate), histogram, earlier.get(aggregate.sumKeys[index]!));
     const { size, halfWidth } =
       answer.rollUp || mean
-        ? derivedSum(aggregate, index, answer)
-        : { size: typicalCell(answer, index), halfWidth: storedHalfWidth(aggregate, index, answer) };
+        ? derivedSum(aggregate, index, answer, ignoresFarTails)
+        : { size: typicalCell(answer, index), halfWidth: storedHalfWidth(aggregate, index, answer, ignoresFarTails) };
     return halfWidth / Math.max(size, expected ?? 0);
   });
 

@@ -8,18 +8,19 @@ import { accuracyRefusal } from './accuracy-refusal.ts';
 import { expectedMiss, missedTarget } from './missed-target.ts';
 
 const COUNT = 'SELECT count(*) FROM person';
+const NAMED: AskOptions = { within: '5%' };
 
 /** An earlier answer has shown so many people. The default budget of 10 % counts them to ±6.2. */
 const knowing = async (people: number, options: AskOptions = {}) =>
   quoteFor(COUNT, { fresh: true, ...options }, [await storedAnswerTo(COUNT, { budget: 50 }, [[people]])]);
 
 test.each([
-  [90, undefined],
-  [86, containing('7.3%. The target of 5% takes about --budget 21%, or 1.5 times the people.')],
+  [56, undefined],
+  [50, containing('13%. The target of 8% takes about --budget 25%, or 1.6 times the people.')],
   [
-    50,
+    30,
     containing(
-      '13%. The target of 5% takes about 2.5 times the people, from a wider WHERE or a longer period. No budget is enough, but --budget 50% gives about 5.6%.',
+      '21%. The target of 8% takes about 2.6 times the people, from a wider WHERE or a longer period. No budget is enough, but --budget 50% gives about 9.3%.',
     ),
   ],
 ])('the warning for %i people', async (people, miss) => {
@@ -34,12 +35,12 @@ test.each<[number, AskOptions, RegExp]>([
     { within: '5%' },
     /^This would have an error of ±6.1% with the 10% of this period's budget that it may take. About --budget 19% would give ±5%/,
   ],
-  [42, { within: '5%' }, /needs a larger --budget/],
-  [20, { within: '5%' }, /No budget is enough. It needs a larger --within,/],
+  [42, { within: '5%' }, /No budget is enough. It needs a larger --within,/],
   [5, { within: '5%' }, /be mostly noise/],
   [5, {}, /^none/],
-  [46, { questions: 10 }, /^none/],
-  [44, { questions: 10 }, /±15% .* one of 10 questions/],
+  [50, { questions: 10 }, /^none/],
+  [44, { questions: 10 }, /±15% .* one of 10 questions may take. About --budget 39% would give ±8%/],
+  [20, { questions: 10 }, /Even --budget 50% would give about ±16%/],
 ])('the refusal of %i people under %j', async (people, options, refusal) =>
   expect((await knowing(people, options)).obstacle?.message ?? 'none').toMatch(refusal),
 );
@@ -53,10 +54,21 @@ test('the size bands alone can rule an accuracy out', async () =>
 test.each([
   [0.1, undefined],
   [0.11, containing("at least 11% of this period's budget, and one of 10 questions may take 10%")],
-])('a least charge of %d under pacing', async (leastCharge, refusal) => {
+])('a least charge of %d under --questions', async (leastCharge, refusal) => {
   const { preparation } = await knowing(1000, { questions: 10 });
   expect(accuracyRefusal({ ...preparation, pricing: { ...preparation.pricing!, leastCharge } })?.message).toEqual(
     refusal,
+  );
+});
+
+test.each([
+  [{}, undefined],
+  [NAMED, containing('is about 18%. The target of 5% takes at least')],
+])('a long upper side under %j', async (options, note) => {
+  const { preparation } = await quoteFor('SELECT sum(n) FROM sale', options);
+  const result = { rows: [[{ text: '100', interval: { low: 94, high: 130 } }]], suppressed: [], cells: 1 };
+  expect(missedTarget(preparation, preparation.report.statements[0]!, stub({ answers: [], result }), 0)?.text).toEqual(
+    note,
   );
 });
 
@@ -66,7 +78,7 @@ test.each([
   [80, Infinity, false, containing('about 20%')],
   [80, 120, true, undefined],
 ])('the note on 100 between %i and %d', async (low, high, mayBeBiased, note) => {
-  const { preparation } = await knowing(100);
+  const { preparation } = await knowing(100, NAMED);
   const rows = [[{ text: '100', interval: { low, high }, mayBeBiased }], [{ text: null }]];
   expect(
     missedTarget(
@@ -79,7 +91,7 @@ test.each([
 });
 
 test('a few marked numbers leave the note to the others', async () => {
-  const { preparation } = await knowing(100);
+  const { preparation } = await knowing(100, NAMED);
   const plain = [{ text: '100', interval: { low: 90, high: 110 } }];
   const marked = [{ text: '100', interval: { low: 50, high: 900 }, mayBeBiased: true }];
   const result = { rows: [plain, plain, marked], suppressed: [], cells: 3 };
@@ -88,7 +100,7 @@ test('a few marked numbers leave the note to the others', async () => {
 });
 
 test('half the error takes four times all that was spent, the searches included', async () => {
-  const { preparation } = await knowing(100);
+  const { preparation } = await knowing(100, NAMED);
   const result = { rows: [[{ text: '100', interval: { low: 90, high: 110 } }]], suppressed: [], cells: 1 };
   const spent = 0.11 * preparation.pricing!.epochRho;
   expect(
@@ -113,7 +125,7 @@ test.each([
 
 /** The note on a count of 100 ±10, which took 10 % and needs 40 %. */
 const noteUnder = async (pricing: object, rows?: object[][]) => {
-  const { preparation } = await knowing(100);
+  const { preparation } = await knowing(100, NAMED);
   const result = { rows: rows ?? [[{ text: '100', interval: { low: 90, high: 110 } }]], suppressed: [], cells: 2 };
   const priced = { ...preparation, pricing: { ...preparation.pricing!, ...pricing } };
   return missedTarget(priced, preparation.report.statements[0]!, stub({ answers: [], result }), 0.1);
@@ -140,7 +152,7 @@ test.each([
   [0.01, true, undefined],
   [0.1, false, undefined],
 ])('nothing is shown under a limit of %d, by a reused answer: %s', async (limit, isReused, text) => {
-  const { preparation } = await knowing(100);
+  const { preparation } = await knowing(100, NAMED);
   const statement = preparation.report.statements[0]!;
   const reused = new Map(isReused ? [[statement.aggregates[0]!.key, stub()]] : []);
   const result = { rows: [], suppressed: [0], cells: 1 };
@@ -166,13 +178,20 @@ test.each([
   expect(spellOut(note!.advice!.remedy!)).toBe(`Try --budget ${share} without kind in GROUP BY.`);
 });
 
-test('a part of one Vault, or a count that is sized only to save, is refused only for a named error', async () => {
-  const paced = (await knowing(44, { questions: 10 })).preparation;
-  const required = (await knowing(20, { within: '5%' })).preparation;
-  const ofOneVault = (one: typeof paced) => ({ ...one, report: { ...one.report, only: stub(['a/a']) } });
-  const toSave = { ...paced, pricing: { ...paced.pricing!, sizedToSave: paced.pricing!.priced } };
-  const judged = [ofOneVault(paced), toSave, ofOneVault(required), { ...toSave, parts: [toSave, paced] }];
-  expect(judged.map((one) => accuracyRefusal(one) !== undefined)).toEqual([false, false, true, true]);
+test('a count that is sized only to save refuses nothing, and one part of a report refuses all', async () => {
+  const { preparation } = await knowing(44, { questions: 10 });
+  const toSave = { ...preparation, pricing: { ...preparation.pricing!, sizedToSave: preparation.pricing!.priced } };
+  const judged = [toSave, { ...toSave, parts: [toSave, preparation] }];
+  expect(judged.map((one) => accuracyRefusal(one) !== undefined)).toEqual([false, true]);
+});
+
+test.each([
+  [{ questions: 10 }, false],
+  [NAMED, true],
+])('the part of one small Vault is refused under %j: %s', async (options, isRefused) => {
+  const { preparation } = await knowing(20, options);
+  const ofOneVault = { ...preparation, report: { ...preparation.report, only: stub(['a/a']) } };
+  expect(accuracyRefusal(ofOneVault) !== undefined).toBe(isRefused);
 });
 
 test('under a lowered limit, an empty histogram refuses nothing', async () => {

@@ -17,15 +17,15 @@ import { budgetName } from '@scs/protocol/governance';
 import type { ResultValue, StatementResult } from '@scs/statistics/answer';
 import { total } from '@scs/statistics/numbers';
 import type { PlannedStatement, PrivateAggregate } from '@scs/planner';
-import { BOUND_SEARCH, PACING, TARGET_ERROR } from '@scs/statistics/tuning';
+import { BOUND_SEARCH, TARGET_ERROR } from '@scs/statistics/tuning';
 import type { Preparation } from '../preparation.ts';
 import type { AnsweredStatement, ReleasedAnswer } from '../stored/reuse.ts';
 import { finalBudgets } from '../tasks.ts';
 import { errorAt, storedErrors, worstError } from './expected-error.ts';
-import { percent, roundedUp } from './rounding.ts';
+import { largestShare, percent, roundedUp } from './rounding.ts';
 import { coarserGrouping } from './coarser-grouping.ts';
 import { scaledSums, sharesOf, type AggregateBudget } from './split.ts';
-import type { Pricing } from './target-error.ts';
+import { judgedFor, type Pricing } from './target-error.ts';
 
 interface RelativeError {
   /** Zero where it is not known. */
@@ -49,12 +49,6 @@ const reportRhoBehind = (budget: AggregateBudget, { report }: Preparation): numb
   const { share } = sharesOf(report.statements).find(({ aggregate }) => aggregate.key === budget.aggregate.key)!;
   const shareAfterBoundSearch = scaledSums(budget).length > 0 ? 1 - BOUND_SEARCH.share : 1;
   return budget.rho / share / shareAfterBoundSearch;
-};
-
-/** Rounds down to a whole percent, so that one Task may really take it. */
-const largestShare = ({ taskRho, epochRho }: Pricing): number => {
-  const share = Math.min(1, taskRho / epochRho);
-  return Math.floor(100 * share) / 100 || share;
 };
 
 const budgetOf = (share: number, { period }: Pricing): Message =>
@@ -101,11 +95,12 @@ const worstMiss = (
 ): MissText | undefined => {
   const { pricing } = preparation;
   if (!pricing) return undefined;
-  const acceptedError = pricing.error * (pricing.pacing && !pricing.isRequired ? PACING.stillUseful : 1);
+  const misses = ({ error, lasting = error }: RelativeError): boolean =>
+    Number.isFinite(error) && (pricing.isRequired ? error : lasting) > TARGET_ERROR.missed * pricing.error;
   const [worst] = finalBudgets(preparation)
     .filter(({ aggregate }) => pricing.priced.has(aggregate.key))
     .map((budget) => ({ budget, ...errorOf(budget) }))
-    .filter(({ error }) => Number.isFinite(error) && error > TARGET_ERROR.missed * acceptedError)
+    .filter(misses)
     .toSorted((a, b) => b.error - a.error);
   if (!worst) return undefined;
   // Searches for keys and cells take their share of a larger budget too.
@@ -116,7 +111,7 @@ const worstMiss = (
 /** The warning for a quote, where earlier Tasks show that the limit is too low. */
 export const expectedMiss = (preparation: Preparation): Message | undefined => {
   const miss = worstMiss(preparation, 0, ({ aggregate, rho }) => ({
-    error: errorAt(aggregate, rho, preparation) ?? 0,
+    error: errorAt(aggregate, rho, judgedFor(preparation.pricing!, preparation)) ?? 0,
   }));
   return miss && msg`The error will be ${miss.text}.`;
 };

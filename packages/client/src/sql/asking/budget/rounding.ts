@@ -8,3 +8,15 @@ export const roundedUp = (number: number): number => {
 };
 
 export const percent = (share: number): string => `${roundedUp(100 * share)}%`;
+
+/** The largest share of the budget that one Task may take. This one is rounded down, to a whole percent. */
+export const largestShare = ({
+  taskRho,
+  epochRho,
+}: {
+  readonly taskRho: number;
+  readonly epochRho: number;
+}): number => {
+  const share = Math.min(1, taskRho / epochRho);
+  return Math.floor(100 * share) / 100 || share;
+};

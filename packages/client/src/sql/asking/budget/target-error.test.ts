@@ -14,8 +14,8 @@ const TARGET: Target = {
   taskRho: 100,
   people: undefined,
 };
+const LARGE = { fewest: 1e5, most: 1e6 };
 const reportOf = (text: string) => ({ statements: [planned(`SELECT ${text}`)] as Report['statements'] }) as Report;
-const paced = (evenShare: number) => ({ pacing: { questions: 10, evenShare, cap: 8 } });
 /** Prices a count that may take a rho of 8. An earlier result has shown `cellSize` people. */
 const priced = (cellSize: number | undefined, more: Partial<Target>, setting = {}) => {
   const report = reportOf('count(*) FROM person');
@@ -44,25 +44,26 @@ test.each<[number | undefined, Partial<Target>, number, number]>([
   [undefined, {}, 8, 2],
   [100, { leastCharge: 1.5 }, 1.5, 7.5],
   [1e9, {}, 1.5e-6, 6e-5],
-  [100, paced(6), 1, 6],
-  [100, paced(1.5), 0.5, 1.5],
-  [100, paced(0.3), 1 / 1.6 ** 2, 1 / 1.6 ** 2],
-  [100, { ...paced(0.3), isRequired: true }, 1, 1.25],
-  [undefined, paced(3), 3, 2],
+  // An error of 5 % takes 0.154 for 100 people, and 15 % of the limit is spare among many people.
+  [100, { error: 0.08 }, 0.154, 0.192],
+  [20, { error: 0.08 }, 3.84, 2],
+  [20, { error: 0.08, people: LARGE }, 1.5, 1.88],
+  [20, { error: 0.08, questions: 10 }, 1.5, 1.88],
+  [30, { error: 0.08, people: LARGE }, 1.2, 1.5],
+  [100, { error: 0.08, people: LARGE }, 0.154, 0.192],
 ])('%s people under %j cost %d, and the first Task reckons with %d', (people, more, rho, likely) => {
   const outcome = priced(people, more);
   expect([outcome.rho / rho, outcome.likely / likely]).toEqual([expect.closeTo(1, 1), expect.closeTo(1, 1)]);
 });
 
-// The limit meets the target from 100 / √8 = 35.4 people on.
 test.each<[number | undefined, Partial<Target>, number]>([
   [undefined, {}, 0],
   [undefined, { isRequired: true }, 1],
   [100, { isRequired: true }, 0],
-  [undefined, { people: { fewest: 1, most: 35 } }, 0],
-  [undefined, { people: { fewest: 1, most: 36 } }, 1],
+  [undefined, { people: { fewest: 1, most: 16_384 } }, 0],
+  [undefined, { people: { fewest: 1, most: 16_385 } }, 1],
   [undefined, { people: { fewest: 0, most: 1e6 } }, 0],
-  [undefined, { people: { fewest: 1, most: 36 }, leastCharge: 1.7 }, 0],
+  [undefined, { people: { fewest: 1, most: 1e6 }, leastCharge: 1.7 }, 0],
 ])('with %s people under %j, a first Task sizes %d sums', (people, more, count) =>
   expect(priced(people, more).toSize).toBe(count),
 );
@@ -80,7 +81,7 @@ test.each([
   ).toEqual(counts),
 );
 
-const SOME = { people: { fewest: 1, most: 36 } };
+const SOME = { people: { fewest: 1, most: 1e5 } };
 
 test.each<[number | undefined, Partial<Target>, object, number, number]>([
   [undefined, SOME, {}, 1, 1],
@@ -100,9 +101,9 @@ const sized = (found: number, fewest: number, more = {}) => {
   const report = reportOf('count(*) FROM person');
   const aggregate = { ...report.statements[0]!.aggregates[0]!, ...more };
   const known = { histograms: new Map(), given: new Map() };
-  const before = { earlier: new Map(), known, setting: { draws: 2, threshold: 1 } };
+  const before = { earlier: new Map(), known, setting: { draws: 2e4, threshold: 1 } };
   const limits = [evenBudget(aggregate, 8, before)];
-  const { pricing } = pricingFor({ ...TARGET, error: 5e-4, people: { fewest, most: 1e6 } }, report, limits, before);
+  const { pricing } = pricingFor({ ...TARGET, error: 0.08, people: { fewest, most: 1e6 } }, report, limits, before);
   const histograms = new Map([[aggregate.sumKeys[0]!, { values: [BigInt(found)], edges: [1], deviation: 1 }]]);
   const [budget] = pricedBudgets(pricing, limits, { ...before, known: { ...known, histograms } } as never);
   return { savers: pricing.sizedToSave.size, takesAll: budget!.rho === limits[0]!.rho };

@@ -10,8 +10,8 @@
 import type { Rho } from '@scs/protocol/core';
 import type { BudgetPeriod } from '@scs/protocol/governance';
 import { total } from '@scs/statistics/numbers';
-import { isMeasured, isOfPlainSums, type PrivateAggregate, type Report } from '@scs/planner';
-import { BOUND_SEARCH, DEFAULT_LIMIT, PACING, TARGET_ERROR } from '@scs/statistics/tuning';
+import { isMeasured, isOfPlainSums, plansWith, type PrivateAggregate, type Report } from '@scs/planner';
+import { BOUND_SEARCH, DEFAULT_LIMIT, TARGET_ERROR } from '@scs/statistics/tuning';
 import { unitNoise } from '../bounds/sum-bound.ts';
 import { earlierResultsIn } from '../stored/earlier-results.ts';
 import { aggregateKeys, isLookedUp, storedAnswer, type History, type ReleasedAnswer } from '../stored/reuse.ts';
@@ -29,15 +29,14 @@ import {
 import { evenBudget, leastPart, type AggregateBudget, type Basis } from './split.ts';
 
 export interface Target {
-  /** The half width of the intervals, as a share of a typical cell. */
+  /** The expected error in 95 of 100 cases, as a share of a typical cell. */
   readonly error: number;
-  /** Whether the user named it. A question that can't reach it is then refused. */
+  /** Whether the user named it. The intervals must then be that narrow, or the question is refused. */
   readonly isRequired: boolean;
-  /**
-   * Set with `--questions`. `evenShare` is the remaining rho divided by `questions`, and `cap` is
-   * the most rho that one question may take.
-   */
-  readonly pacing?: { readonly questions: number; readonly evenShare: number; readonly cap: number } | undefined;
+  /** Set if `--questions` has set the limit. */
+  readonly questions?: number | undefined;
+  /** Set once a search for keys or a subquery has taken its share, which a stop would waste. */
+  readonly hasPaid?: boolean;
   /** The policy charges a Task at least this rho. */
   readonly leastCharge: number;
   /** The rho that one submitter may spend in a Vault until budgets come back. */
@@ -48,16 +47,22 @@ export interface Target {
   readonly taskRho: Rho;
   /** The range that the Vaults' size bands allow, if they are known. */
   readonly people: { readonly fewest: number; readonly most: number } | undefined;
-  /** Counts, sums and means may take only this part of their limit (default-limit.ts). */
+  /** The limit of counts, sums and means, over that of other statistics (default-limit.ts). */
   readonly partOfLimit?: number;
+  /** The factor by which budget that would lapse has raised that limit. */
+  readonly growth?: number;
 }
 
 export interface Pricing extends Target {
+  /** Whether the question is refused if it would miss its target by far. */
+  readonly mayStop: boolean;
+  /** The part of its limit that an aggregate may spend on a finer error than the target. */
+  readonly sparePart: number;
   /** The keys of the aggregates that have the target. The others take their limit. */
   readonly priced: ReadonlySet<string>;
   /** The keys of the sums that need no bound, and get a histogram only to learn their size. */
   readonly toSize: ReadonlySet<string>;
-  /** The keys of the aggregates that are sized only to save budget. Their size refuses nothing. */
+  /** The keys of the aggregates that are sized only to save budget. */
   readonly sizedToSave: ReadonlySet<string>;
 }
 
@@ -88,21 +93,50 @@ export const pricedAmong = ({ statements }: Report, { isRequired }: Target): Set
   return priced;
 };
 
+/** The price, the refusal and the warning judge an error by this. A named target is a promise about the intervals. */
+export const judgedFor = <Known>({ isRequired }: Target, knowledge: Known): Known & { ignoresFarTails: boolean } => ({
+  ...knowledge,
+  ignoresFarTails: !isRequired,
+});
+
+/** The least error that a question pays for. */
+export const finestError = ({ error, isRequired }: Target): number => (isRequired ? error : TARGET_ERROR.fine.error);
+
+/** The part of the usual limit that Vaults of these size bands get. One digit keeps quotes readable. */
+export const partForPeople = (people: Target['people']): number =>
+  Number(Math.min(1, DEFAULT_LIMIT.fullUpToPeople / (people?.fewest ?? 0)).toPrecision(1));
+
+export const areLarge = ({ people }: Target): boolean => (people?.fewest ?? 0) > DEFAULT_LIMIT.smallGroup;
+
+/** Few people give no better answer than a coarse one, and one small Vault must not cost the others their rows. */
+const mayStop = (target: Target, report: Report): boolean => {
+  if (target.isRequired) return true;
+  if (report.only || target.hasPaid) return false;
+  return target.questions !== undefined || (areLarge(target) && !report.join && plansWith(report, 'frugalDefault'));
+};
+
+/** Small Vaults may spend their whole limit on a fine answer. */
+const sparePartOf = ({ people, questions, partOfLimit = DEFAULT_LIMIT.shares }: Target, report: Report): number => {
+  // A limit that is cut to fewer shares keeps the same spare rho.
+  if (questions !== undefined) return (TARGET_ERROR.fine.partOfLimit * DEFAULT_LIMIT.shares) / partOfLimit;
+  return plansWith(report, 'frugalDefault') ? Math.max(TARGET_ERROR.fine.partOfLimit, partForPeople(people)) : 1;
+};
+
 /** Whether the newest stored answer meets the target, given what was known when it was priced. */
 const meetsTarget = async (
   newest: ReleasedAnswer,
   { report, tasks }: History,
   limit: AggregateBudget,
-  { error, isRequired }: Target,
+  target: Target,
 ): Promise<boolean> => {
   const { aggregate } = limit;
   const newestIndex = tasks.findIndex(({ plan }) => aggregateKeys(plan).includes(aggregate.key));
   const older = { report, tasks: tasks.slice(newestIndex + 1) };
   // A lookup lacks the earlier results, so it accepts only an answer that meets the target by its own size.
-  const pricedBy = isLookedUp({ report, tasks }) ? undefined : await earlierResultsIn(older, [limit]);
-  const tolerance = isRequired ? TARGET_ERROR.stored.required : TARGET_ERROR.stored.byDefault;
-  const storedError = worstError(aggregate, storedErrors(aggregate, newest, pricedBy), newest);
-  return storedError !== undefined && storedError <= error * tolerance;
+  const earlier = isLookedUp({ report, tasks }) ? undefined : await earlierResultsIn(older, [limit]);
+  const tolerance = target.isRequired ? TARGET_ERROR.storedIfRequired : TARGET_ERROR.missed;
+  const errors = storedErrors(aggregate, newest, judgedFor(target, earlier ? { earlier } : {}));
+  return (worstError(aggregate, errors, newest) ?? Infinity) <= target.error * tolerance;
 };
 
 /**
@@ -116,17 +150,16 @@ export const storedForTarget = async (
   basis: Basis,
 ): Promise<ReleasedAnswer | undefined> => {
   const { aggregate } = limit;
-  const { isRequired, pacing } = target;
-  const asAccurateAs = (budget: AggregateBudget): Promise<ReleasedAnswer | undefined> =>
-    storedAnswer(history.tasks, budget, basis.setting.draws);
-  const newest = await asAccurateAs(evenBudget(aggregate, NEGLIGIBLE_RHO, basis));
-  // The even share changes with every question. Any stored answer is accepted here, so that a
-  // larger share does not make the user pay for the same question again.
-  if (pacing && !isRequired) return newest;
+  const { isRequired, questions, growth = 1 } = target;
+  const asAccurateAs = (rho: number): Promise<ReleasedAnswer | undefined> =>
+    storedAnswer(history.tasks, evenBudget(aggregate, rho, basis), basis.setting.draws);
+  const newest = await asAccurateAs(NEGLIGIBLE_RHO);
   const isPriced = pricedAmong(history.report, target).has(aggregate.key);
-  if (!isPriced) return pacing && newest ? newest : asAccurateAs(limit);
+  // A limit that follows the remaining budget must not make the user pay for the same question again.
+  if (questions !== undefined && !(isRequired && isPriced)) return newest;
+  if (!isPriced) return asAccurateAs(limit.rho);
   if (newest && (await meetsTarget(newest, history, limit, target))) return newest;
-  const atLimit = isRequired ? undefined : await asAccurateAs(limit);
+  const atLimit = isRequired ? undefined : await asAccurateAs(limit.rho / growth);
   // Earlier results may yet show that the newest answer meets the target.
   return isLookedUp(history) && atLimit !== newest ? undefined : atLimit;
 };
@@ -162,17 +195,10 @@ const priceOf = (target: Pricing, limit: AggregateBudget, knowledge: Knowledge):
   const { aggregate, rho: most } = limit;
   if (!target.priced.has(aggregate.key) || errorAt(aggregate, most, knowledge) === undefined) return undefined;
   if (isSmallGroup(target, aggregate, knowledge)) return undefined;
-  const needed = rhoForError(aggregate, target.error, most, knowledge);
-  const affordable = PACING.shares.target * evenShareOf(target, most);
-  if (target.isRequired || !target.pacing || needed <= affordable) return Math.max(needed, leastRhoOf(limit));
-  // Under budget pacing, an expensive question settles for a larger error.
-  const neededToBeUseful = rhoForError(aggregate, PACING.stillUseful * target.error, most, knowledge);
-  return Math.max(affordable, neededToBeUseful, leastRhoOf(limit));
+  const needed = rhoForError(aggregate, target.error, most, judgedFor(target, knowledge));
+  const fine = rhoForError(aggregate, finestError(target), target.sparePart * most, knowledge);
+  return Math.max(needed, fine, leastRhoOf(limit));
 };
-
-/** Scales an aggregate's limit from the pacing cap down to the even share, if there is pacing. */
-const evenShareOf = ({ pacing }: Target, limit: number): number =>
-  pacing ? limit * Math.min(1, pacing.evenShare / pacing.cap) : limit;
 
 /** Budgets of these `rhos`, but together of at least `least`, and none above its limit. */
 const budgetsOf = (limits: Limits, rhos: readonly number[], least: number, basis: Basis): AggregateBudget[] => {
@@ -191,17 +217,17 @@ export const isEarlierBlurred = ({ aggregate, rho }: AggregateBudget, index: num
 const mustBeSized = (target: Target, { aggregate, sums, rho }: AggregateBudget, { setting }: Knowledge): boolean =>
   target.isRequired ||
   sums.some(({ source }) => source === 'unknown') ||
-  leastError(aggregate, rho, target.people?.fewest ?? 0, setting) < target.error / TARGET_ERROR.worthSizing;
+  leastError(aggregate, rho, target.people?.fewest ?? 0, setting) < finestError(target) / TARGET_ERROR.worthSizing;
 
 /**
  * Whether the limit may be more than the target takes, so that a first Task can save budget. Vaults
  * of the smallest size band have too few people for that.
  */
 const maySaveBySizing = (target: Target, limit: AggregateBudget, { setting }: Knowledge): boolean => {
-  const { people, leastCharge, error } = target;
+  const { people, leastCharge } = target;
   if (!people?.fewest || setting.keepsRanges || setting.savesFees || limit.aggregate.isJoined) return false;
   const affordsTwoTasks = limit.rho >= Math.max(leastCharge / BOUND_SEARCH.share, leastLimitOf(limit));
-  return affordsTwoTasks && leastError(limit.aggregate, limit.rho, people.most, setting) < error;
+  return affordsTwoTasks && leastError(limit.aggregate, limit.rho, people.most, setting) < finestError(target);
 };
 
 /** The sums of known bound whose size is not known. */
@@ -226,13 +252,11 @@ const rhoForHistograms = ({ sumKeys }: PrivateAggregate, { earlier, setting }: K
 
 /** The rho that an aggregate will probably take, with the share of its first Task. */
 const likelyRhoOf = (pricing: Pricing, limit: AggregateBudget, knowledge: Knowledge): number => {
-  const evenShare = evenShareOf(pricing, limit.rho);
   const needsBounds = limit.sums.some(({ source }) => source === 'unknown');
-  const guess = needsBounds ? PACING.shares.search * evenShare : limit.rho / PACING.shares.most;
+  const forBounds = pricing.mayStop && !pricing.isRequired ? TARGET_ERROR.firstTask : BOUND_SEARCH.share;
+  const guess = (limit.rho * (needsBounds ? forBounds : TARGET_ERROR.counting)) / BOUND_SEARCH.share;
   const price = priceOf(pricing, limit, knowledge);
   if (price === undefined) return guess;
-  // Budget pacing can't afford a clear histogram for a cheap answer.
-  if (pricing.pacing && !pricing.isRequired) return Math.max(price, evenShare);
   const withHistograms = Math.max(price / (1 - BOUND_SEARCH.share), rhoForHistograms(limit.aggregate, knowledge));
   return pricing.isRequired ? withHistograms : Math.min(withHistograms, guess);
 };
@@ -248,18 +272,20 @@ export const pricingFor = (
   knowledge: Knowledge,
 ): { pricing: Pricing; likely: AggregateBudget[] } => {
   const priced = pricedAmong(report, target);
+  const areTooFewToSave = plansWith(report, 'frugalDefault') && (target.people?.most ?? 0) <= DEFAULT_LIMIT.unsized;
   const toSize = new Set<string>();
   const sizedToSave = new Set<string>();
   for (const limit of limits.filter(({ aggregate }) => priced.has(aggregate.key))) {
     const isNeeded = mustBeSized(target, limit, knowledge);
-    const maySave = maySaveBySizing(target, limit, knowledge);
+    const maySave = !areTooFewToSave && maySaveBySizing(target, limit, knowledge);
     const keys = isNeeded || maySave ? sumsToSize(limit, knowledge) : [];
     for (const key of keys) toSize.add(key);
     // A question that is asked again after its first Task must be priced alike.
     const hasEarlierAnswer = limit.aggregate.sumKeys.some((key) => knowledge.earlier.get(key)?.cellSize !== undefined);
     if (maySave && !isNeeded && (keys.length > 0 || !hasEarlierAnswer)) sizedToSave.add(limit.aggregate.key);
   }
-  const pricing = { ...target, priced, toSize, sizedToSave };
+  const sparePart = sparePartOf(target, report);
+  const pricing = { ...target, mayStop: mayStop(target, report), sparePart, priced, toSize, sizedToSave };
   const rhos = limits.map((limit) =>
     Math.min(limit.rho, Math.max(likelyRhoOf(pricing, limit, knowledge), leastSearchOf(limit.sums.length))),
   );
@@ -271,8 +297,11 @@ export const pricingFor = (
  * paid anyway, so it is used.
  */
 export const pricedBudgets = (pricing: Pricing, limits: Limits, knowledge: Knowledge): AggregateBudget[] => {
-  const rhos = limits.map(
-    (limit) => priceOf(pricing, limit, knowledge) ?? Math.max(evenShareOf(pricing, limit.rho), leastRhoOf(limit)),
-  );
+  // With `--questions`, only a known price may exceed an even share, or the budget would not last.
+  const withoutPrice = (limit: AggregateBudget): number => {
+    const shares = pricing.priced.has(limit.aggregate.key) ? Math.max(1, pricing.partOfLimit ?? 1) : 1;
+    return Math.max(limit.rho / shares, leastRhoOf(limit));
+  };
+  const rhos = limits.map((limit) => priceOf(pricing, limit, knowledge) ?? withoutPrice(limit));
   return budgetsOf(limits, rhos, pricing.leastCharge, knowledge);
 };

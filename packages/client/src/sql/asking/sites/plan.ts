@@ -3,9 +3,8 @@ import { pooledPart, sitePart, type Report } from '@scs/planner';
 import { isBySite } from '@scs/planner/formats';
 import { total } from '@scs/statistics/numbers';
 import type { Setting, Sites } from '../bounds/sum-bound.ts';
-import { partForPeople } from '../budget/default-limit.ts';
 import { sharesOf } from '../budget/split.ts';
-import type { Target } from '../budget/target-error.ts';
+import { partForPeople, type Target } from '../budget/target-error.ts';
 
 interface Budget {
   readonly rho: number;
@@ -19,20 +18,16 @@ interface Question<Request extends Budget> {
   readonly setting: Setting;
 }
 
-const shareOf = <Request extends Budget>(request: Request, share: number): Request => {
-  const { rho, maxRho, target } = request;
-  const pacing = target?.pacing && {
-    ...target.pacing,
-    evenShare: share * target.pacing.evenShare,
-    cap: share * target.pacing.cap,
-  };
-  return { ...request, rho: share * rho, maxRho: share * maxRho, target: target && { ...target, pacing } };
-};
+const shareOf = <Request extends Budget>(request: Request, share: number): Request => ({
+  ...request,
+  rho: share * request.rho,
+  maxRho: share * request.maxRho,
+});
 
 /** The default limit falls with the people, and one Vault has fewer than all. */
 const targetFor = (target: Target, people: Target['people']): Target => {
-  const { partOfLimit } = target;
-  if (partOfLimit === undefined) return { ...target, people };
+  const { partOfLimit, questions } = target;
+  if (partOfLimit === undefined || questions !== undefined) return { ...target, people };
   const raised = (partOfLimit * partForPeople(people)) / partForPeople(target.people);
   return { ...target, people, partOfLimit: Math.min(1, raised) };
 };

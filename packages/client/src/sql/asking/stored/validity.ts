@@ -1,8 +1,9 @@
 /** Whether a stored answer still means what it meant, and whether the Vaults have newer data. */
 import { isDeepStrictEqual } from 'node:util';
-import { ifSettable, mention, msg, type Message } from '@scs/protocol/core';
+import { ifSettable, mention, msg, someOf, type Message } from '@scs/protocol/core';
 import { GROUP, type Task } from '@scs/protocol/resources';
 import { isJoin, type ResolvedJoin, type ResolvedSql, type Table } from '@scs/protocol/sql';
+import type { ImportCount, TaskFacts } from '../../../result/facts.ts';
 import type { AskedVault } from '../../../task/vault-availability.ts';
 
 /**
@@ -20,10 +21,52 @@ export const readsSameColumns = (resolved: ResolvedSql | ResolvedJoin, tables: r
     }),
   );
 
+const MAX_NAMED_VAULTS = 3;
+
+export interface LaterImports {
+  /** The Vaults that have imported records since the answer. */
+  readonly imported: readonly string[];
+  /** The Vaults of which that can't be told. */
+  readonly unknown: readonly string[];
+}
+
+/**
+ * Compares a result's import counts with later ones (docs/design/side-channels.md, "The import count"). A count below
+ * the result's own is of an offer that lags behind, and proves nothing.
+ */
+export const laterImports = (
+  { importCounts = [] }: Pick<TaskFacts, 'importCounts'>,
+  later: readonly ImportCount[],
+): LaterImports => {
+  const laterCounts = new Map(later.map(({ vault, imports }) => [vault, imports]));
+  const imported: string[] = [];
+  const unknown: string[] = [];
+  for (const { vault, imports } of importCounts) {
+    const count = laterCounts.get(vault);
+    if (imports === undefined || count === undefined || count < imports) unknown.push(vault);
+    else if (count > imports) imported.push(vault);
+  }
+  return { imported, unknown };
+};
+
+/**
+ * Whether it is known that no Vault of a result has imported records since. `later` are the Vaults of a quote, or the
+ * `importCounts` of a later result. Only the latter is exact, because an offer follows an import within a minute.
+ */
+export const isDataUnchanged = (result: Pick<TaskFacts, 'importCounts'>, later: readonly ImportCount[]): boolean => {
+  const { imported, unknown } = laterImports(result, later);
+  return Boolean(result.importCounts?.length) && imported.length === 0 && unknown.length === 0;
+};
+
+/** Only a command that has reused the answer has a setting to ask again. One that opens a Task by its name has none. */
+export const importedWarning = (task: string, imported: readonly string[], isReused: boolean): Message => {
+  const advice = isReused ? ifSettable(msg`, and ${mention('fresh')} asks again`) : '';
+  return msg`Vaults have imported records since task/${task} was answered: ${someOf(imported, MAX_NAMED_VAULTS)}. Its answer may be outdated${advice}.`;
+};
+
 /** A Task notes the last day that each Vault said it covered, as in `alder/main=2017-06-30,...`. */
 const LAST_DAYS = `${GROUP}/last-days`;
 const MAX_NOTED_VAULTS = 64;
-const MAX_NAMED_VAULTS = 3;
 
 export const lastDaysAnnotation = (vaults: readonly AskedVault[]): Record<string, string> => {
   const noted = vaults.flatMap(({ vault, period }) => (period ? [`${vault}=${period.last}`] : []));
@@ -31,8 +74,8 @@ export const lastDaysAnnotation = (vaults: readonly AskedVault[]): Record<string
 };
 
 /**
- * Warns if Vaults now cover later days than when the Task was asked. A Vault that the Task has no
- * note of can have had no data beyond the day of asking.
+ * Warns if Vaults now cover later days than when the Task was asked. Without an import count, that is the only sign of
+ * newer data. A Vault that the Task has no note of can have had no data beyond the day of asking.
  */
 export const laterPeriodWarning = (
   { metadata }: Pick<Task, 'metadata'>,
