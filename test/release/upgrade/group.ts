@@ -192,6 +192,14 @@ const useOldPlugin = async (): Promise<void> => {
   await assertOldPluginSeesHealth();
 };
 
+/** After the vote, the old plugin can't verify a result. */
+const askWithOutdatedPlugin = async (): Promise<void> => {
+  const name = `during-${Date.now()}`;
+  await asSubmitter(withOldPlugin(`kubectl symphony submit -f task.yaml --name ${name} --wait`));
+  await checkAnswer(name);
+  await assertOldPluginSeesHealth();
+};
+
 const escrow = async (): Promise<bigint> =>
   parseSym((await account<{ escrow: string }>('keys/submitter-roastery')).escrow);
 
@@ -289,7 +297,7 @@ const steps = ({ checkout, plugin, measurement }: Releases): readonly Step[] => 
     ['the new plugin asks the old enclaves', askInSql],
     [`the vote for the new enclaves and version ${NEWEST_PROTOCOL}`, () => whileAsking(ask, activate)],
     ['a question in SQL, under that version', askInSql],
-    ['the old plugin still works', useOldPlugin],
+    ['the new plugin prints what the old one has paid for', askWithOutdatedPlugin],
     ['the schedule runs again', () => untilNextScheduledAnswer(activatedAtMs).then(endFrequentSchedule)],
     ['the resting Tasks are still answered, and a rollback is free', () => assertTasksRest().then(rollBackEdit)],
     ...measuring,

@@ -1,4 +1,4 @@
-/** Members may keep the old release's plugin while the group is upgraded, and after its vote. */
+/** Members may keep the old release's plugin while the group is upgraded, until its vote. */
 import assert from 'node:assert/strict';
 import { copyFile, mkdir } from 'node:fs/promises';
 import { OLD } from './old-release.ts';

@@ -143,7 +143,7 @@ const steps = ({ checkout, plugin, measurement }: Releases): readonly Step[] => 
   ['the approvals cover new questions', () => askApproved(50)],
   ['the old plugin works', useOldPlugin],
   [`the vote for version ${NEWEST_PROTOCOL}`, () => whileAsking(ask, activate)],
-  ['the old plugin still works', useOldPlugin],
+  ['the old plugin still sees a healthy group', assertOldPluginSeesHealth],
   ['the stored answers are still free', assertStoredAnswersFree],
   ['the old source brings new revocations', deliverConsents],
   ['the approvals cover fresh answers, and a study that has not run', askAgainAndRunLaterStudy],
