@@ -13,8 +13,8 @@ const TIMEOUT_MS = 300_000;
 export interface Watched<T> extends AsyncDisposable {
   create(object: T): Promise<T>;
   /**
-   * The object of that name, once `holds` is true of it. Throws after five minutes without a change
-   * of it.
+   * The object of that name, once `holds` is true of it. Throws once no object of the kind has changed for five
+   * minutes. One object may rest for longer, while it waits for its turn in a burst.
    */
   until(name: string, holds: (object: T) => boolean): Promise<T>;
 }
@@ -34,7 +34,7 @@ export const watched = async <T extends KubeObject>(
     namespace,
     onChange: ({ object }) => {
       onChange?.(object);
-      changes.emit(object.metadata.name);
+      changes.emit('change');
     },
   });
   await informer.hasSynced();
@@ -44,8 +44,8 @@ export const watched = async <T extends KubeObject>(
       for (;;) {
         const object = informer.get(namespace, name);
         if (object && holds(object)) return object;
-        await once(changes, name, { signal: AbortSignal.timeout(TIMEOUT_MS) }).catch((cause: unknown) => {
-          throw new Error(`${kind.kind} ${name} has not changed for ${TIMEOUT_MS / 1000} s`, { cause });
+        await once(changes, 'change', { signal: AbortSignal.timeout(TIMEOUT_MS) }).catch((cause: unknown) => {
+          throw new Error(`No ${kind.kind} has changed for ${TIMEOUT_MS / 1000} s, and ${name} is not done`, { cause });
         });
       }
     },
