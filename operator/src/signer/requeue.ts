@@ -8,6 +8,8 @@ import type { Progress } from './progress.ts';
 /** Checking a running Task is cheap, and planning is not. */
 const CHECKING_PAUSE = { minMs: 100, maxMs: 15_000, ageDivisor: 100 };
 const PLANNING_PAUSE = { minMs: 2_000, maxMs: 300_000, ageDivisor: 10 };
+/** A watch reports each change of such a run. Its checks would fill the queue, in which a finished answer then waits. */
+const WATCHED_PAUSE = { minMs: 60_000, maxMs: 300_000, ageDivisor: 10 };
 
 /** The signed Tasks of an applied one. */
 interface Runs {
@@ -15,12 +17,10 @@ interface Runs {
   readonly areWatched: boolean;
 }
 
-/**
- * The pause before the next reconcile, which grows with the time since anything happened. Quick checks of watched runs
- * would only fill the queue, in which a finished answer then waits.
- */
+/** The pause before the next reconcile, which grows with the time since anything happened. */
 const pauseMs = ({ isRunning }: Progress, { areWatched }: Runs, ageMs: number): number => {
-  const { minMs, maxMs, ageDivisor } = isRunning && !areWatched ? CHECKING_PAUSE : PLANNING_PAUSE;
+  const whileRunning = areWatched ? WATCHED_PAUSE : CHECKING_PAUSE;
+  const { minMs, maxMs, ageDivisor } = isRunning ? whileRunning : PLANNING_PAUSE;
   return Math.min(maxMs, minMs + ageMs / ageDivisor);
 };
 

@@ -383,6 +383,17 @@ describe('the next reconcile', () => {
     expect(signer.context.finished.has('buyers')).toBe(takesTurns);
   });
 
+  test.each<[string, TaskStatus, Error | undefined, number]>([
+    ['is left to the watch while it runs', RUNNING, undefined, 60_000],
+    ['comes soon if its result is not delivered', PROVISIONAL, FORBIDDEN, 2_000],
+  ])('of a watched run %s', async (_, status, refusal, requeueAfterMs) => {
+    const signer = new TestSigner();
+    signer.context = { ...signer.context, isWatched: () => true };
+    if (refusal) signer.failures.set('create answer', refusal);
+    await reach(status)(signer);
+    expect(await signer.reconcile()).toEqual({ requeueAfterMs });
+  });
+
   test.each([
     ['sign step', AWAY],
     ['create answer', FORBIDDEN],
