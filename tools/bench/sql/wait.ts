@@ -27,7 +27,7 @@ type Part = keyof typeof PARTS;
 type Sample = Record<Part, number>;
 
 const NEW_RECORDS = 1000;
-/** Each Vault gets copies of some of its records, and one of its people revokes. */
+/** Each Vault gets some of its records with other amounts, because it refuses mere copies. One of its people revokes. */
 const changeVaults = async (kubeconfig: string, round: number): Promise<void> => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-bench-'));
   const file = join(folder.path, 'delivery.parquet');
@@ -38,7 +38,8 @@ const changeVaults = async (kubeconfig: string, round: number): Promise<void> =>
       await withDuckDb((db) => db.run(`COPY (${rows}) TO '${file}'`));
       await importFile(kubectl, name, file, options);
     };
-    await deliver(`FROM '${records[name]}' USING SAMPLE ${NEW_RECORDS}`, '--table', DOMAIN);
+    const dearer = `* REPLACE ("purchase.cents" + ${round + 1} AS "purchase.cents")`;
+    await deliver(`SELECT ${dearer} FROM '${records[name]}' USING SAMPLE ${NEW_RECORDS}`, '--table', DOMAIN);
     await deliver(
       `SELECT subject, usage, 'revoked' AS state, now() AS time FROM '${consents[name]}' WHERE usage = '${USAGE}'
         GROUP BY subject, usage HAVING bool_and(state = 'granted') ORDER BY subject LIMIT 1 OFFSET ${round}`,
