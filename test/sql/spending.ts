@@ -37,8 +37,11 @@ export class Submitter {
   spent = 0;
   /** The first day of a period, on which no budget would lapse yet. */
   now = new Date(0);
+  /** Each Vault's import count. Without one, no answer is known to be of the present data. */
+  imports: number | undefined;
   /** Newest first. */
   readonly tasks: StoredTask[] = [];
+  readonly #onlyOf = new Map<string | undefined, string | undefined>();
   readonly #policy: Policy;
   readonly #offers: PublishedOffers;
 
@@ -53,7 +56,10 @@ export class Submitter {
       period,
     }));
     this.#policy = policy;
-    this.#offers = { vaultSlots: async () => slots, odometers: async () => [] };
+    this.#offers = {
+      vaultSlots: async () => slots.map((slot) => ({ ...slot, imports: this.imports })),
+      odometers: async () => [],
+    };
   }
 
   /** The quote's `runner` passes its Tasks on to `vaults`, and charges them. */
@@ -61,11 +67,25 @@ export class Submitter {
     const unspent = withCellLosses(await quoteContextOf(report.table!, this.#policy, termsOf(options), this.#offers));
     const quoteContext = { ...unspent, leftRho: Math.max(0, unspent.epochRho - this.spent) };
     const runner: TaskRunner = {
-      stored: async () => [...this.tasks],
+      stored: async (asked) => this.tasks.filter(({ name }) => this.#onlyOf.get(name) === asked?.only?.join()),
       run: async (request) => {
-        const release = await vaults.run(request);
+        const { imports } = this;
+        const { addsTo, only = vaultNames } = request;
+        const counted = {
+          task: `task-${this.tasks.length}`,
+          addsTo,
+          importCounts: only.map((vault) => ({ vault, imports })),
+        };
+        const release = { ...(await vaults.run(request)), ...(imports !== undefined && counted) };
         this.spent += Math.max(rhoFor(request.epsilon), Number(this.#policy.privacy.leastMicroRhoPerTask ?? 0n) / 1e6);
-        this.tasks.unshift({ plan: release.plan, epsilon: release.epsilon, open: async () => release });
+        this.#onlyOf.set(release.task, request.only?.join());
+        this.tasks.unshift({
+          name: release.task,
+          addsTo,
+          plan: release.plan,
+          epsilon: release.epsilon,
+          open: async () => release,
+        });
         return release;
       },
     };

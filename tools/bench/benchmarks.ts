@@ -280,6 +280,14 @@ export const BENCHMARKS: readonly Benchmark[] = [
     run: async ({ runs, cases }) => (await import('./sql/drift.ts')).sqlDrift(runs, cases),
   }),
   benchmark({
+    name: 'sql-again',
+    summary: 'an answer that was asked again with more budget, beside one that had all of it at first',
+    needs: 'nothing',
+    full: { runs: 80, cases: ALL },
+    quick: { runs: 1, cases: 1 },
+    run: async ({ runs, cases }) => (await import('./sql/again.ts')).sqlAgain(runs, cases),
+  }),
+  benchmark({
     name: 'sql-counts',
     summary: 'the budget and the error of a plain count, from 500 people to a million',
     needs: 'nothing',

@@ -26,6 +26,7 @@ const POLICIES = {
   'sql-studies': ['production', 'study'],
   'sql-year': ['production'],
   'sql-drift': ['production'],
+  'sql-again': ['production'],
   'sql-counts': ['production'],
   tpch: ['production'],
   adjusted: ['study'],

@@ -93,6 +93,8 @@ const RecordedAnswer = z.object({
   status: TaskStatus,
 });
 
+const SignedName = z.object({ name: z.string(), signature: z.string() });
+
 /** A step is one signed Task of a question. */
 const Step = Spending.extend({
   name: z.string(),
@@ -106,7 +108,7 @@ const Step = Spending.extend({
   /** Set if it answers GROUP BY vault: the steps with the other parts, and the Vaults that have rows or lack them. */
   parts: z
     .object({
-      earlier: z.array(z.object({ name: z.string(), signature: z.string() })),
+      earlier: z.array(SignedName),
       answered: z.int(),
       missing: z.array(z.object({ vault: z.string(), reason: z.string() })),
     })
@@ -124,7 +126,11 @@ const Step = Spending.extend({
   /** The first step's `current_date`, if the Task has a time zone. */
   today: z.string().optional(),
   /** The last run's answering Task, if all steps of this run are planned with its histograms and sizes. */
-  lender: z.object({ name: z.string(), signature: z.string() }).optional(),
+  lender: SignedName.optional(),
+  /** The Tasks from before an edit of the budget, if all steps of this run are planned with them. */
+  former: z.array(SignedName).optional(),
+  /** Those of them whose numbers its answer holds too. */
+  addsTo: z.array(SignedName).optional(),
   answer: RecordedAnswer.optional(),
   failure: Failure.optional(),
 });

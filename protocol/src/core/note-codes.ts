@@ -96,6 +96,7 @@ const OF_CONSENTS = {
 } as const;
 
 const OF_ANSWERS = {
+  'answers-combined': 'info',
   'both-signs': 'info',
   'bound-borrowed': 'info',
   'bound-far-below-limit': 'warning',
@@ -108,6 +109,8 @@ const OF_ANSWERS = {
   'clipping-unmeasured': 'critical',
   'coarse-bins': 'warning',
   'column-withheld': 'warning',
+  'difference-alone': 'warning',
+  'difference-bought': 'info',
   'distinct-lower-limit': 'warning',
   'dominant-cell': 'info',
   'faint-cells': 'warning',

@@ -12,7 +12,13 @@ export interface Estimate {
   readonly values: readonly (number | null)[];
   /** The standard deviation of the Gaussian noise on each value, from all Vaults together. */
   readonly deviation: number;
+  /** Set if results were combined, and some values rest on fewer of them: each value's own deviation. */
+  readonly deviations?: readonly number[] | undefined;
 }
+
+/** The deviation of the noise on one value. */
+export const deviationAt = ({ deviation, deviations }: Estimate, index: number): number =>
+  deviations?.[index] ?? deviation;
 
 /**
  * The answer to one statement, with each list in the plan's order. A statement of sums has no

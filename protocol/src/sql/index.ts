@@ -1,7 +1,7 @@
 /**
  * The typed plan of a SQL report: its schema, its checks, and the layout and noise of its output.
  */
-export { readAnswers, readCapped, type Estimate, type StatementAnswer } from './answer.ts';
+export { deviationAt, readAnswers, readCapped, type Estimate, type StatementAnswer } from './answer.ts';
 export { checkBudget, checkPlan, checkRowsPlan } from './check/plan.ts';
 export {
   compareTexts,
@@ -52,6 +52,7 @@ export {
   MAX_SQL_OUTPUT_VALUES,
   outputSize,
   outputVectors,
+  type OutputVector,
 } from './layout.ts';
 export {
   FINGERPRINT_BYTES,

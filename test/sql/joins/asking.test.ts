@@ -1,6 +1,6 @@
 /** From a join's text to its printed answer, through the real joiner and noise. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { textsOf } from '@scs/protocol/core';
+import { rhoFor, textsOf } from '@scs/protocol/core';
 import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
 import { encodeSqlPlan, tablesOf } from '@scs/protocol/sql';
 import { aPolicy } from '@scs/protocol/testing/genesis.ts';
@@ -17,6 +17,7 @@ import { noisedSum } from '@scs/statistics/internal/answer/clipping/restored-sum
 import { noisedValue } from '@scs/statistics/internal/answer/estimate/statistics.ts';
 import { ask } from '@scs/client/internal/sql/asking/ask.ts';
 import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
+import type { StoredTask, TaskRunner } from '@scs/client/internal/sql/asking/runner.ts';
 import { forecast } from '@scs/client/internal/sql/asking/forecast.ts';
 import { reportQuoteContext } from '@scs/client/internal/sql/asking/join-quote-context.ts';
 import { leftOutWarnings, obstacleTo } from '@scs/client/internal/sql/asking/quote-context.ts';
@@ -58,6 +59,28 @@ const MEMBER = 'email IN (SELECT email FROM contact)';
 const OVERLAP = `SELECT count(DISTINCT email) AS people FROM purchase WHERE ${MEMBER}`;
 
 describe('an answer', () => {
+  test('is combined with the difference that a larger budget buys', async () => {
+    const vaults = MEMBERS.map(({ vault }) => ({ vault, imports: 1 }));
+    const local = group.runner({ seed: 'again' });
+    const tasks: StoredTask[] = [];
+    const runner: TaskRunner = {
+      stored: async () => tasks.toReversed(),
+      run: async (request) => {
+        const release = { ...(await local.run(request)), importCounts: vaults };
+        tasks.push({ ...request, name: release.task, open: async () => release });
+        return release;
+      },
+    };
+    const halfWidthAt = async (rho: number): Promise<number> => {
+      const request = { rho, maxRho: rho, fresh: false, adding: { vaults, epochRho: 1, period: 'year' as const } };
+      const { statements } = await ask(await prepare(plan(OVERLAP), request, setting, runner), runner, postgres);
+      const { low, high } = statements[0]!.result.rows[0]![0]!.interval!;
+      return (high - low) / 2;
+    };
+    expect((await halfWidthAt(0.01)) / (await halfWidthAt(0.04))).toBeCloseTo(2, 0.7);
+    expect(tasks.map(({ epsilon }) => rhoFor(epsilon))).toEqual([0.01, 0.03].map((rho) => expect.closeTo(rho, 4)));
+  });
+
   test('holds the truth, has the error that was foretold, and is free the second time', async () => {
     const vaults = group.runner({ seed: 1 });
     const text = `${OVERLAP}; ${starter('lift')}`;

@@ -69,8 +69,9 @@ const printAnswer = async (
 ): Promise<Answer> => {
   const proof = proofs.at(-1)!;
   const parts = step.parts && { proofs, coverage: step.parts };
+  const addsTo = step.addsTo && proofs.slice(0, -1);
   // The files state their Tasks' age. With the present time, each reading would change the Secret.
-  const input = { proof, parts, keys: keysOf(settings), genesis, askedAt: new Date(step.signedAtMs) };
+  const input = { proof, parts, addsTo, keys: keysOf(settings), genesis, askedAt: new Date(step.signedAtMs) };
   const isReport = proof.task.spec.sql !== undefined && proof.task.spec.class === 'query';
   const printing = threads && isReport ? threads.run(step.signature, 'print', input) : computations.print(input);
   const { json, notes: resultNotes, csv, tables: csvTables } = await printing;

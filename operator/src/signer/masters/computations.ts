@@ -7,14 +7,14 @@ import { dryRun } from '@scs/client/submit';
 import type { TaskProof } from '@scs/client/tasks';
 import type { Genesis } from '@scs/protocol/governance';
 
-interface Printing extends Pick<ReadingOptions, 'parts' | 'keys'> {
+interface Printing extends Pick<ReadingOptions, 'parts' | 'addsTo' | 'keys'> {
   readonly proof: TaskProof;
   readonly genesis: Genesis;
   readonly askedAt: Date;
 }
 
-const print = async ({ proof, parts, keys, genesis, askedAt }: Printing) => {
-  const read = await readResult(proof, { parts, keys, findGenesis: () => Promise.resolve(genesis) });
+const print = async ({ proof, parts, addsTo, keys, genesis, askedAt }: Printing) => {
+  const read = await readResult(proof, { parts, addsTo, keys, findGenesis: () => Promise.resolve(genesis) });
   // A program reads the Secret, and would take noise for a fact.
   const answer = read.kind === 'table' ? { ...read, answer: { ...read.answer, hidesNoise: true } } : read;
   const fileIn = async (format: 'json' | 'csv') => resultFileOf(answer, { format, notesFor: 'signer' }, askedAt);

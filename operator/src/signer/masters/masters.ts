@@ -33,9 +33,9 @@ export interface Masters {
   quote(task: AppliedTask, record: QuestionRecord): Promise<RunQuote>;
   /**
    * Plans and signs the question's next Task. This costs nothing until the Task is sent. If the recorded steps hold the
-   * whole answer, it returns one of them as the answering step.
+   * whole answer, it returns one of them as the answering step. A first step may add to the `former` Tasks.
    */
-  sign(task: AppliedTask, record: QuestionRecord): Promise<Step>;
+  sign(task: AppliedTask, record: QuestionRecord, former?: readonly SignedName[]): Promise<Step>;
   /** Creates the step's Task from its JSON. It may be repeated. Returns a new object's uid. */
   send(step: Step, json: string): Promise<string | undefined>;
   /** Returns the step's Task. Its status is the word of a single master. */
@@ -116,7 +116,7 @@ const findWorst = async (group: GroupClient, step: Step): Promise<Task | undefin
 
 export const mastersOf = (group: GroupClient): Masters => ({
   quote: (task, record) => quoteOf(group, task, record),
-  sign: (task, record) => nextStep(group, task, record),
+  sign: (task, record, former) => nextStep(group, task, record, former),
   send: (step, json) => send(group, step, json),
   find: (step) => findWorst(group, step),
   runs: (record) => listRuns(group, record),

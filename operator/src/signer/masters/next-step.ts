@@ -7,8 +7,8 @@
  */
 import assert from 'node:assert';
 import { openEpoch, rulesInForce } from '@scs/client/cluster';
-import { ignoring, ScsError } from '@scs/client/core';
-import { plannerOf, signNextTask, type NextTask, type PlanOptions } from '@scs/client/submit';
+import { ignoring, keysOf, ScsError } from '@scs/client/core';
+import { plannerOf, raisesBudget, signNextTask, type NextTask, type PlanOptions } from '@scs/client/submit';
 import { checkQuorum, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
 import { asMicroRho, asRho, formatSym, remembered, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
@@ -17,7 +17,8 @@ import { holdsPart, messageIn, notesIn, PLAN_CHANGED, rethrowIn, trimmedAnswer, 
 import { warningsAmong } from './answer.ts';
 import { outsideWindow } from '../outside-window.ts';
 import { ASK_AGAIN, Delay, type AppliedTask } from '../applied-task.ts';
-import { isWrongProof, verifiedProof, type GroupClient } from './group.ts';
+import { addedToBy, signedNamesOf, verifiedFormer, type FormerTask } from './former.ts';
+import { isWrongProof, verifiedProof, type GroupClient, type SignedName } from './group.ts';
 import { budgetOfQuote, readBudget, withAwaited } from './budget.ts';
 import { lenderOf, type Lender } from './lender.ts';
 import { addedMicroRho, epsilonOf, lostIn, onlyOf, partsBefore } from './parts.ts';
@@ -78,6 +79,7 @@ interface Planning {
   /** The verified results of the question's recorded steps. */
   readonly proofs: readonly TaskProof[];
   readonly lender?: Lender | undefined;
+  readonly former?: readonly FormerTask[];
   readonly signedAtMs: number;
   /** The quote's notes are added here. */
   readonly notes: Note[];
@@ -107,7 +109,7 @@ const signNext = async (
   planning: Planning,
   choice: PlanChoice = {},
 ): Promise<{ readonly next: NextTask; readonly policy: Policy }> => {
-  const { question, proofs, lender, signedAtMs, notes } = planning;
+  const { question, proofs, lender, former = [], signedAtMs, notes } = planning;
   const { settings, genesis } = group;
   const problems: string[] = [];
   const rules = await rulesInForce({ ...settings, err: (line) => problems.push(line) }, genesis);
@@ -119,7 +121,8 @@ const signNext = async (
   const { ttlSecondsAfterFinished: _ttl, schedule: _schedule, timeZone: _zone, ...spec } = applied.spec;
   const manifest = { apiVersion: API_VERSION, kind: 'Task', metadata: { name: signedName(question) }, spec };
   const file = `task/${question.name}`;
-  const inProgress = { manifest, file, validSeconds: VALID_SECONDS, proofs, lender: lender?.proof };
+  const earlier = { proofs, lender: lender?.proof, former: former.map(({ proof }) => proof) };
+  const inProgress = { manifest, file, validSeconds: VALID_SECONDS, ...earlier };
   const next = await signNextTask(settings, inProgress, genesis, {
     ...choice,
     today: dayOfRun(question, signedAtMs),
@@ -155,7 +158,7 @@ const stepOf = (
   task: Task,
   { answers, ...charge }: Charge & Pick<Step, 'answers' | 'quote'>,
 ): Step => {
-  const { question, proofs, lender, signedAtMs, notes, quote } = planning;
+  const { question, proofs, lender, former = [], signedAtMs, notes, quote } = planning;
   const only = quote && onlyOf(task, quote);
   const cost = { maxFee: task.spec.maxFee, epsilon: task.spec.privacy.epsilon, ...(only && { only }) };
   const all = [...question.steps, cost];
@@ -163,6 +166,7 @@ const stepOf = (
   const whole = isSplit ? [{ maxFee: formatSym(feeOf(all)), epsilon: epsilonOf(all) }] : all;
   if (!fitsWithin(whole, question)) throw planChanged();
   const parts = answers && quote ? partsBefore(task, question, proofs, quote) : undefined;
+  const addsTo = answers ? addedToBy(task, former) : undefined;
   const labels = { ...task.metadata.labels, [QUESTION_LABEL]: question.id, [RUN_OF_LABEL]: question.name };
   const metadata = { ...task.metadata, labels };
   const { signature } = task.spec.authorization!;
@@ -179,6 +183,8 @@ const stepOf = (
     signedAtMs,
     ...(question.timeZone !== undefined && { today: dayOfRun(question, signedAtMs) }),
     ...(lender && { lender: { name: lender.name, signature: lender.signature } }),
+    ...(former.length > 0 && { former: signedNamesOf(former) }),
+    ...(addsTo && { addsTo }),
     chargedBefore: chargedBy(proofs),
     warnings: warningsAmong(notesIn('signer', notes)).filter(({ code }) => answers || code === 'approval-lacking'),
     unsent: JSON.stringify({ ...task, metadata }),
@@ -275,8 +281,33 @@ const plannedStep = async (
   }
 };
 
+/** The former Tasks that the run adds to. Its first step decides that, by the quote of a wholly new answer. */
+const formerOf = async (
+  group: GroupClient,
+  applied: AppliedTask,
+  question: QuestionRecord,
+  candidates: readonly SignedName[],
+): Promise<FormerTask[]> => {
+  const former = await verifiedFormer(group, question, candidates);
+  if (former.length === 0 || question.steps.length > 0) return former;
+  const planning: Planning = { question, proofs: [], signedAtMs: group.clock.now(), notes: [] };
+  // The difference may fit into a budget that a new answer would exceed.
+  await signNext(group, applied, planning).catch((error: unknown) => {
+    if (!planning.quote) throw error;
+  });
+  if (!planning.quote) return [];
+  const { catalogue } = await rulesInForce(group.settings, group.genesis);
+  const proofs = former.map(({ proof }) => proof);
+  return (await raisesBudget(planning.quote, proofs, keysOf(group.settings), catalogue)) ? former : [];
+};
+
 /** Signs the question's next Task, and neither records nor sends it. Throws ScsError. */
-export const nextStep = async (group: GroupClient, applied: AppliedTask, question: QuestionRecord): Promise<Step> => {
+export const nextStep = async (
+  group: GroupClient,
+  applied: AppliedTask,
+  question: QuestionRecord,
+  candidates: readonly SignedName[] = [],
+): Promise<Step> => {
   const resultKey = applied.spec['resultKey'] ?? group.resultKey;
   if (resultKey !== group.resultKey)
     throw new ScsError(
@@ -288,8 +319,9 @@ export const nextStep = async (group: GroupClient, applied: AppliedTask, questio
   // Keys or a subquery's answer that are wrong would make an unmarked answer wrong.
   for (const proof of proofs) if (await isWrongProof(group, proof)) throw planChanged();
   const lender = await lenderOf(group, question);
+  const former = await formerOf(group, applied, question, candidates);
   const stepBy = remembered(async (choice: PlanChoice) => {
-    const planning: Planning = { question, proofs, lender, signedAtMs, notes: [] };
+    const planning: Planning = { question, proofs, lender, former, signedAtMs, notes: [] };
     const step = await plannedStep(group, applied, planning, choice);
     // Only a run's own histogram can show that its days have no records yet.
     if (!lender || proofs.length > 0 || !outsideWindow(planning.quote?.warnings ?? [])) return step;

@@ -50,6 +50,11 @@ export const partsBefore = (
 
 /** All Tasks that hold the step's answer, with its own last. */
 export const holdersOf = (step: Step): Step[] => [
-  ...(step.parts?.earlier ?? []).map((part) => ({ ...step, ...part, parts: undefined })),
+  ...(step.parts?.earlier ?? step.addsTo ?? []).map((part) => ({
+    ...step,
+    ...part,
+    parts: undefined,
+    addsTo: undefined,
+  })),
   step,
 ];

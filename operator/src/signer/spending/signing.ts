@@ -3,6 +3,7 @@ import { ScsError } from '@scs/client/core';
 import { remembered, rhoOfEpsilon } from '@scs/protocol/core';
 import { costOf, namesBudget, type AppliedTask } from '../applied-task.ts';
 import type { SignerContext } from '../context.ts';
+import { formerTasksOf } from '../masters/former.ts';
 import type { RunQuote } from '../masters/next-step.ts';
 import { checkClock, probePolicy } from '../policy.ts';
 import type { QuestionRecord } from '../records.ts';
@@ -142,7 +143,7 @@ const signInTurn = async (
   await checkClock(context);
 
   const { maxMicroRho, allocation } = await termsOf(context, task, record);
-  const signed = await masters.sign(task, { ...record, maxMicroRho });
+  const signed = await masters.sign(task, { ...record, maxMicroRho }, formerTasksOf(record, await records.all()));
   // Without a calendar the renewal has no date, so a run counts until its share ends.
   const ofPool = allocation && {
     renewsAtMs: allocation.pool.untilMs,

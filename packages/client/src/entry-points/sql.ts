@@ -89,3 +89,4 @@ export { placedReport, placementOf } from '../sql/asking/placed-report.ts';
 export { withoutFactor } from '@scs/planner/formats';
 export { faultNotesOfProof, saysWrong } from '../sql/wrong-answers.ts';
 export { renewalIn, renewalOf } from '../permissions/renewal.ts';
+export { addsToOf } from '../task/adds-to.ts';

@@ -26,6 +26,7 @@ export { submitOnce } from '../submit/submit-once.ts';
 export { inlineFiles } from '../submit/inline-files.ts';
 export { questionId } from '../submit/question.ts';
 export { signNextTask, type NextTask } from '../submit/next-task.ts';
+export { raisesBudget } from '../submit/raised-budget.ts';
 export { audienceEpsilon, createAudience, quoteAudience } from '../submit/audience.ts';
 export { readOrAssume, viewOf } from '../offers/group-view.ts';
 export { PLACEHOLDER_SUBMITTER } from '../sql/quote/quote.ts';

@@ -13,6 +13,7 @@ import type { Settings } from '../settings.ts';
 import { queryAnswer } from '../spec-query/answer.ts';
 import { releaseOf } from '../sql/asking/cluster-runner.ts';
 import type { ReleasedTask } from '../sql/asking/runner.ts';
+import { addedAsPlanned } from '../sql/asking/stored/additions.ts';
 import { uncheckedWarning, withPlanForText } from '../sql/foreign-answer.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
 import { answerOfParts, type AnswerParts } from '../sql/parts-answer.ts';
@@ -26,6 +27,8 @@ export interface ReadingOptions {
   readonly keys: string;
   /** Set if the Task is one of several that hold the answer. */
   readonly parts?: AnswerParts | undefined;
+  /** The Tasks that it adds to. Without them, its answer has only its own numbers. */
+  readonly addsTo?: readonly TaskProof[] | undefined;
   /** It is called only if the genesis' catalogue is needed. */
   readonly findGenesis: () => Promise<Genesis | undefined>;
   /** Set for a Task in a cluster. The answer then says whether its Vaults have imported records since. */
@@ -84,14 +87,17 @@ const readReport = async (proof: TaskProof, release: ReleasedTask, options: Read
 };
 
 const openResult = async (proof: TaskProof, options: ReadingOptions): Promise<TaskAnswer> => {
-  const { keys, parts, findGenesis } = options;
+  const { keys, parts, addsTo = [], findGenesis } = options;
   if (parts) return { kind: 'table', proof, answer: await answerOfParts(parts, keys, findGenesis) };
   const { task, bundle } = proof;
-  const opened = await openJudged(proof, keys, () => findCatalogueOf(bundle, findGenesis));
+  const open = (one: TaskProof) => openJudged(one, keys, () => findCatalogueOf(one.bundle, findGenesis));
+  const opened = await open(proof);
   const { result, faultNotes } = opened;
   if (task.spec.fit) return { kind: 'fit', fit: fitOfProof(proof, opened) };
-  if (task.spec.sql !== undefined && task.spec.class === 'query')
-    return readReport(proof, releaseOf(task, opened), options);
+  if (task.spec.sql !== undefined && task.spec.class === 'query') {
+    const earlier = await Promise.all(addsTo.map(async (one) => releaseOf(one.task, await open(one))));
+    return readReport(proof, addedAsPlanned(releaseOf(task, opened), earlier), options);
+  }
   if (task.spec.train) return { kind: 'training', proof, result };
   const catalogue = result.measures && (await catalogueFor(proof, options));
   const answer = queryAnswer(task, tryDecodeTaskRecord(bundle.task), result, catalogue, faultNotes);

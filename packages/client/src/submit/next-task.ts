@@ -18,6 +18,7 @@ import { holdsPart } from '../sql/parts-answer.ts';
 import { checkManifest } from '../task/sign-task.ts';
 import { planOrOpen } from './plan-manifest.ts';
 import type { PlanOptions } from './plan-options.ts';
+import { addingTo } from './raised-budget.ts';
 import { draftManifest, type SignedManifest } from './submit-manifest.ts';
 
 export interface ManifestInProgress {
@@ -31,6 +32,8 @@ export interface ManifestInProgress {
   readonly proofs: readonly TaskProof[];
   /** An earlier answer to the question, whose histograms the plan may borrow. Each call must get the same. */
   readonly lender?: TaskProof | undefined;
+  /** The Tasks that it adds to, if `raisesBudget` has said so. The oldest comes first. Each call must get the same. */
+  readonly former?: readonly TaskProof[];
 }
 
 export type NextTask =
@@ -64,13 +67,13 @@ const asSigned = async (proof: TaskProof, keys: string): Promise<SignedTask> => 
 /** Earlier Tasks get the manifest's name and their number. Throws ScsError. */
 export const signNextTask = async (
   settings: Settings,
-  { manifest, file, validSeconds, proofs, lender }: ManifestInProgress,
+  { manifest, file, validSeconds, proofs, lender, former = [] }: ManifestInProgress,
   genesis: Genesis,
   given: PlanOptions,
 ): Promise<NextTask> => {
   const keys = keysOf(settings);
-  const stored = lentBy(lender, keys);
-  const options = { ...given, stepwise: { hasBegun: proofs.length > 0, stored } };
+  const { stored, addsAt } = former.length > 0 ? await addingTo(former, keys) : { stored: lentBy(lender, keys) };
+  const options = { ...given, stepwise: { hasBegun: proofs.length > 0, stored, addsAt } };
   const validity = { validSeconds, isSingleTry: true };
   const draft = await draftManifest(settings, checkManifest(manifest, file), { file, ...validity }, genesis, options);
   const planned = await planOrOpen(settings, draft.toPlan, genesis, 'find', options);

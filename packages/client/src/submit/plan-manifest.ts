@@ -137,6 +137,7 @@ const requestOf = (
   quorum: asksAll ? undefined : spec.coordination.quorum,
   maxFee: omits(manifest, 'maxFee') ? undefined : spec.maxFee,
   fresh: true,
+  addsAt: options.stepwise?.addsAt,
   manifest: { vaults: spec.coordination.vaults, joined: spec.join?.vaults, submitter: submitterOf(spec) },
 });
 
@@ -236,10 +237,10 @@ const answeringSpec = (
   if (refusal) throw refusal;
   const request = requestFor(preparation)!;
   const quoted = specOf(request, quoteContext);
-  const { epsilon } = hasPaid || preparation.pricing ? quoted.privacy : spec.privacy;
+  const { epsilon } = hasPaid || preparation.pricing || preparation.payments.size > 0 ? quoted.privacy : spec.privacy;
   const planned = { ...spec, sql: quoted.sql, sqlPlan: quoted.sqlPlan, privacy: { ...spec.privacy, epsilon } };
-  const { presentation, planner, histograms } = request;
-  return { spec: withOmittedTerms(manifest, planned, quoted), presentation, planner, histograms };
+  const { presentation, planner, histograms, addsTo } = request;
+  return { spec: withOmittedTerms(manifest, planned, quoted), presentation, planner, histograms, addsTo };
 };
 
 /**

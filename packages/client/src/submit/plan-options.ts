@@ -5,6 +5,7 @@ import type { TaskSpec } from '@scs/protocol/resources';
 import type { AskOptions } from '../api/options.ts';
 import { rulesInForce, withCatalogueHint, type RulesInForce } from '../governance/in-force.ts';
 import type { Settings } from '../settings.ts';
+import type { QuoteRequest } from '../sql/asking/budget-request.ts';
 import type { QuoteContext } from '../sql/asking/quote-context.ts';
 import type { TaskRunner } from '../sql/asking/runner.ts';
 import type { PostProcessor } from '../sql/asking/post-processor.ts';
@@ -22,7 +23,7 @@ export interface PlanOptions extends Pick<AskOptions, 'today' | 'within' | 'ques
   /** The most that a manifest takes if it names no budget. */
   readonly maxDefaultRho?: Rho | undefined;
   /** Set by a caller that runs each Task itself, and plans again after it. */
-  readonly stepwise?: Pick<TaskRunner, 'stored'> & { readonly hasBegun: boolean };
+  readonly stepwise?: Pick<TaskRunner, 'stored'> & Pick<QuoteRequest, 'addsAt'> & { readonly hasBegun: boolean };
   /** These Vaults have failed an earlier try. */
   readonly lost?: QuoteContext['lost'];
   /** Set to leave out the planners after this one for a report. */

@@ -25,6 +25,7 @@ import { withFiles } from './task-files.ts';
 import { mostVaults } from './vault-availability.ts';
 import { unknownFields } from '../files/unknown-fields.ts';
 import { parseWithSchema, parseYaml, type YamlPositions, positionsWithin } from '../files/yaml-file.ts';
+import { addsToAnnotation } from './adds-to.ts';
 import { NOTES, notesAnnotation } from './carried-notes.ts';
 
 const CODE = 'ManifestInvalid';
@@ -59,6 +60,8 @@ export interface CompletedSpec {
   /** The Task carries these for its answer. */
   readonly notes?: readonly Note[] | undefined;
   readonly annotations?: Readonly<Record<string, string>>;
+  /** The names of the earlier Tasks to which it buys only the difference. */
+  readonly addsTo?: readonly string[] | undefined;
 }
 
 export interface SigningInput {
@@ -264,7 +267,12 @@ const signCompleted = async (unsigned: Unsigned, completed: CompletedSpec, input
   }
   if (presentation) {
     const annotation = presentationAnnotation(signed, { ...presentation, sealedHistograms }, seed, completed.planner);
-    annotations = { ...annotations, ...completed.annotations, [PRESENTATION]: annotation };
+    annotations = {
+      ...annotations,
+      ...completed.annotations,
+      ...addsToAnnotation(completed.addsTo),
+      [PRESENTATION]: annotation,
+    };
     if (completed.notes?.length) annotations[NOTES] = notesAnnotation(signed, completed.notes, seed);
   }
   const labels = labelsOf(manifest, signed);

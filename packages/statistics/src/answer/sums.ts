@@ -28,6 +28,10 @@ export interface AggregateAnswer {
   readonly clipped?: Estimate | undefined;
   /** For each sum, each cell's measured loss as 2 * lost - kept, if the Task paid for it. */
   readonly centredLosses?: readonly (Estimate | undefined)[] | undefined;
+  /** Set if it combines measurements: the chance that noise gets an empty cell shown. */
+  readonly passChance?: number | undefined;
+  /** Set with it: for each cell, the count of people that it had to reach. */
+  readonly leastCounts?: readonly number[] | undefined;
   /** Whether its Task clearly left out people above the record cap. */
   readonly hasCappedPeople?: boolean;
   /** The bound of each sum. Absent where the sums were added up without bounds. */

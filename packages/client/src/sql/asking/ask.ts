@@ -97,7 +97,7 @@ export const ask = async (
       .map(({ bounded }, at) =>
         missedTarget(bounded, bounded.report.statements[i]!, { ...computed, answers: byPart[at]! }, spentRho),
       );
-    statements.push({ ...computed, missedTarget: misses.find(Boolean) });
+    statements.push({ ...computed, missedTarget: misses.find(Boolean), adding: whole.budgetRequest.adding });
   }
   const answer = reportAnswer(statements, paid);
   const outdated = distinctNotes(whole.setting.outdated ?? [], answer.warnings);

@@ -13,11 +13,13 @@ import type { Report } from '@scs/planner';
 import { DEFAULT_LIMIT, TARGET_ERROR } from '@scs/statistics/tuning';
 import type { AskOptions } from '../../api/options.ts';
 import { ScsError, UsageError } from '../../errors.ts';
+import type { ImportCount } from '../../result/facts.ts';
 import { QUESTION_KINDS } from '../../task/short-form.ts';
 import { growthOfLimit } from './budget/default-limit.ts';
 import { partForPeople, type Target } from './budget/target-error.ts';
 import type { BudgetRequest } from './preparation.ts';
 import { peopleOf, shareOfBudget, type QuoteContext, type Terms } from './quote-context.ts';
+import type { Adding } from './stored/additions.ts';
 
 /** The options of a question, whether flags, a call or a manifest gave them. */
 export interface QuoteRequest extends AskOptions, Pick<BudgetRequest, 'sumWeights' | 'ownPeriodOnly'> {
@@ -26,6 +28,8 @@ export interface QuoteRequest extends AskOptions, Pick<BudgetRequest, 'sumWeight
    * `questions`. It always makes a Task, but may take its bounds from stored ones.
    */
   readonly manifest?: Pick<Terms, 'vaults' | 'joined' | 'submitter'>;
+  /** Lets a manifest add to the stored Tasks that have these import counts. */
+  readonly addsAt?: readonly ImportCount[] | undefined;
   /** Lowers the default budget. A question may still take less, if that meets its target error. */
   readonly maxDefaultRho?: Rho | undefined;
   /** Keeps the default limit from growing, so that the quote does not depend on the day. */
@@ -112,6 +116,13 @@ const givenRhoOf = ({ epsilon, budget }: AskOptions, { epochRho }: QuoteContext)
 const mayGrow = ({ keepsLimit, manifest, ownPeriodOnly }: QuoteRequest, { setting }: QuoteContext): boolean =>
   !keepsLimit && !manifest && !ownPeriodOnly && !setting.savesFees;
 
+/** A study or a fit must find its own Tasks again, and each of them must hold a whole answer. */
+const addingOf = (options: QuoteRequest, { vaults, epochRho, policy }: QuoteContext): Adding | undefined => {
+  const { fresh, ownPeriodOnly, sumWeights, addsAt } = options;
+  if ((fresh && !addsAt) || ownPeriodOnly || sumWeights) return undefined;
+  return { vaults: addsAt ?? vaults, epochRho, period: budgetPeriod(policy) };
+};
+
 /** Without `now`, the default limit does not grow. Throws ScsError where the policy allows no such Task. */
 export const budgetRequestOf = (options: QuoteRequest, quoteContext: QuoteContext, now?: Date): BudgetRequest => {
   const { within, sumWeights, manifest, fresh = false } = options;
@@ -133,6 +144,7 @@ export const budgetRequestOf = (options: QuoteRequest, quoteContext: QuoteContex
     bounds: new Map(Object.entries(options.bounds ?? {})),
     ...(manifest && { keepsBounds: true }),
     ...(options.ownPeriodOnly && { ownPeriodOnly: true }),
+    adding: addingOf(options, quoteContext),
   };
   const usualRho = (DEFAULT_BUDGET_PERCENT / 100) * epochRho;
   const defaultRho = Math.min(taskRho, usualRho, options.maxDefaultRho ?? Infinity);

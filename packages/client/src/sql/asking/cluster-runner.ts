@@ -45,6 +45,7 @@ import {
 } from './stored/validity.ts';
 import { isSuppliedSince, storedWithGaps } from '../../result/unsupplied.ts';
 import { waitForResult, type Waiting } from './waiting.ts';
+import { addsToOf } from '../../task/adds-to.ts';
 import { olderPresentationOf } from '../../task/annotation.ts';
 import { carriedNotes } from '../../task/carried-notes.ts';
 
@@ -106,18 +107,21 @@ export const releaseOf = (task: Task, { record, result, histograms, faultNotes }
     histograms,
     faultNotes,
     notes: carriedNotes(task),
+    addsTo: addsToOf(task),
     threshold: plan.minimumResultCardinality * plan.overlapBound,
   };
+};
+
+export const openedOf = (task: Task, proof: OpenedProof): Opened => {
+  const { survivors = [], plan } = proof.record ?? {};
+  return { release: releaseOf(task, proof), vaults: survivors, resolved: plan && reportOf(plan) };
 };
 
 const waitAndOpen = async (given: Task, connection: Connection): Promise<Opened> => {
   const task = await waitForResult(given, connection);
   const open = async (): Promise<Opened> => {
     const proof = await readProof(connection.kube, task.metadata.name, connection.signal);
-    const openedProof = await openProof(proof, connection.keys);
-    const { record } = openedProof;
-    const release = releaseOf(proof.task, openedProof);
-    return { release, vaults: record?.survivors ?? [], resolved: record?.plan && reportOf(record.plan) };
+    return openedOf(proof.task, await openProof(proof, connection.keys));
   };
   return connection.opened?.of(task, open) ?? open();
 };
@@ -128,7 +132,11 @@ const joinText = (members: readonly JoinMember[] = []): string =>
     .toSorted()
     .join();
 
-const hasSameTerms = ({ spec, status }: Task, submitter: PublicFile, { terms, policy }: QuoteContext): boolean => {
+export const hasSameTerms = (
+  { spec, status }: Task,
+  submitter: PublicFile,
+  { terms, policy }: QuoteContext,
+): boolean => {
   const minimum =
     status?.suppression?.minimumResultCardinality ??
     Math.max(spec.privacy.minimumResultCardinality, policy.privacy.minimumResultCardinality);
@@ -143,7 +151,7 @@ const hasSameTerms = ({ spec, status }: Task, submitter: PublicFile, { terms, po
 };
 
 /** Whether a quorum of today's Vaults gave the result, from the columns as they are today. */
-const isStillValid = (opened: Opened, { vaults, quorum }: QuoteContext, tables: readonly Table[]): boolean => {
+export const isStillValid = (opened: Opened, { vaults, quorum }: QuoteContext, tables: readonly Table[]): boolean => {
   const { release, vaults: answered, resolved } = opened;
   const askedVaults = vaults.map(({ vault }) => vault);
   const hasQuorum = answered.length >= quorum && answered.every((vault) => askedVaults.includes(vault));
@@ -197,9 +205,8 @@ const asStored = (tasks: readonly Task[], connection: Connection, quoteContext: 
     const epsilon = parseEpsilon(task.spec.privacy.epsilon);
     if (!plan) return [];
     const open = once(() => openStored(task, connection, quoteContext, tables));
-    return [
-      { plan, epsilon, isRunning: !task.status?.result, olderPresentation: () => olderPresentationOf(task), open },
-    ];
+    const facts = { name: task.metadata.name, addsTo: addsToOf(task), isRunning: !task.status?.result };
+    return [{ ...facts, plan, epsilon, olderPresentation: () => olderPresentationOf(task), open }];
   });
 };
 
@@ -230,7 +237,7 @@ interface Submission extends Omit<CompletedSpec, 'spec'> {
 
 /** Signs a manifest that has its plan already. Throws ScsError. */
 export const signPlanned = async (
-  { manifest, presentation, planner, histograms, notes }: Omit<Submission, 'onCreate'>,
+  { manifest, presentation, planner, histograms, notes, addsTo }: Omit<Submission, 'onCreate'>,
   { kube, genesis, keys, now }: Pick<Connection, 'kube' | 'genesis' | 'keys' | 'now'>,
   policy: Policy,
   validity: Pick<SigningInput, 'validSeconds' | 'isSingleTry'> = { validSeconds: SIGNATURE_SECONDS },
@@ -239,7 +246,7 @@ export const signPlanned = async (
   const deadlineSeconds = longestDeadline(policy);
   const input = { keys, genesis, namespace: kube.namespace, now: now(), ...validity, file, deadlineSeconds };
   const { spec, sign } = await draftTask(checkManifest(manifest, file), input);
-  return sign({ spec, presentation, planner, histograms, notes });
+  return sign({ spec, presentation, planner, histograms, notes, addsTo });
 };
 
 /** Signs and creates a Task, and returns it once it has a result. Throws ScsError. */

@@ -30,7 +30,7 @@ import { statementWarnings, type StatedFacts } from './statement-warnings.ts';
 import { partsIn, type Preparation } from './preparation.ts';
 import { peopleOf, withOnly, type QuoteContext } from './quote-context.ts';
 import type { ReleasedAnswer } from './stored/reuse.ts';
-import { finalBudgets } from './tasks.ts';
+import { boughtBudgets, finalBudgets } from './tasks.ts';
 
 export interface StatementForecast extends Omit<Explanation['statements'][number], 'title' | 'sql' | 'warnings'> {
   readonly warnings: readonly Note[];
@@ -296,5 +296,5 @@ export const likelyRho = (preparation: Preparation): number | undefined => {
   if (!pricing || !bounds || preparation.search || preparation.preliminary) return undefined;
   if (budgets.some(({ aggregate }) => errorAt(aggregate, 1, preparation) === undefined)) return undefined;
   const { leastCharge } = pricing;
-  return Math.max(rhoFor(bounds.epsilon), leastCharge) + Math.max(rhoOf(finalBudgets(preparation)), leastCharge);
+  return Math.max(rhoFor(bounds.epsilon), leastCharge) + Math.max(rhoOf(boughtBudgets(preparation)), leastCharge);
 };

@@ -16,6 +16,8 @@ import { prepareSums, type Preparation } from './preparation.ts';
 import { prepareAfterPreliminary } from './prepare.ts';
 import type { ReleasedTask, TaskRequest, TaskRunner } from './runner.ts';
 import { checkSiteQuorum } from './sites/quorum.ts';
+import { addedAsPlanned } from './stored/additions.ts';
+import { releasesBefore } from './stored/payments.ts';
 import { histogramsIn } from './stored/reuse.ts';
 import { requestFor } from './tasks.ts';
 
@@ -153,6 +155,9 @@ const withHistograms = (preparation: Preparation, release: ReleasedTask): Prepar
   return bounded;
 };
 
+const withEarlier = ({ preparation, request }: Awaiting, release: ReleasedTask): ReleasedTask =>
+  addedAsPlanned(release, releasesBefore(request.purpose, preparation.payments));
+
 const afterRelease = async (question: Awaiting, release: ReleasedTask, inputs: Inputs): Promise<Question> => {
   switch (question.stage) {
     case 'sketch':
@@ -160,9 +165,9 @@ const afterRelease = async (question: Awaiting, release: ReleasedTask, inputs: I
     case 'spelling':
       return afterSpelling({ ...question, search: withFindingsOf(release, question.search) }, inputs);
     case 'bounds':
-      return afterBounds(withHistograms(question.preparation, release), inputs);
+      return afterBounds(withHistograms(question.preparation, withEarlier(question, release)), inputs);
     case 'answer':
-      return answered(question.preparation, release);
+      return answered(question.preparation, withEarlier(question, release));
   }
 };
 

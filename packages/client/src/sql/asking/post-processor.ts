@@ -2,7 +2,7 @@
 import type { DerivableAnswer, PrintableStatement, StatementResult } from '@scs/statistics/answer';
 import type { ReleasedTask } from './runner.ts';
 
-type Answer = DerivableAnswer & { readonly release: ReleasedTask };
+type Answer = DerivableAnswer & { readonly release: ReleasedTask; readonly combinedWith?: readonly ReleasedTask[] };
 
 /** Runs a statement's post-processing elsewhere than in this thread's PostgreSQL. */
 export type PostProcessor = (statement: PrintableStatement, answers: readonly Answer[]) => Promise<StatementResult>;
@@ -12,7 +12,8 @@ export type PostProcessor = (statement: PrintableStatement, answers: readonly An
  * Task, and loses its other tables. The answer keeps all its fields, since each can change its
  * numbers.
  */
-export const trimmedAnswer = ({ release: { task, threshold, plan }, ...answer }: Answer) => ({
+export const trimmedAnswer = ({ release: { task, threshold, showsClearSums, plan }, ...answer }: Answer) => ({
   ...answer,
-  release: { task, threshold, plan },
+  ...(answer.combinedWith && { combinedWith: [] }),
+  release: { task, threshold, showsClearSums, plan },
 });

@@ -13,6 +13,7 @@ import {
   type Report,
 } from '@scs/planner';
 import { withLimit } from '@scs/statistics/answer';
+import { total } from '@scs/statistics/numbers';
 import { BOUND_SEARCH, TARGET_ERROR } from '@scs/statistics/tuning';
 import { UsageError } from '../../errors.ts';
 import { normsPlan, unknownSums, usableHistograms } from './bounds/search.ts';
@@ -24,6 +25,7 @@ import type { Knowledge } from './budget/expected-error.ts';
 import { evenBudget, isShownDirectly, rhoOf, sharesOf, type AggregateBudget, type Basis } from './budget/split.ts';
 import {
   finestError,
+  leastSearchFor,
   pricedAmong,
   pricingFor,
   storedForTarget,
@@ -34,10 +36,12 @@ import { isOpen, storedKeys, withFoundKeys, type Search } from './keys/search.ts
 import { requestOf } from './request.ts';
 import type { TaskRequest, TaskRunner } from './runner.ts';
 import { partsOf } from './sites/plan.ts';
+import { linked, type Adding } from './stored/additions.ts';
 import { borrowedFor } from './stored/borrowed-histograms.ts';
 import { derivedAnswer } from './stored/derived-answers.ts';
 import { weightsFrom } from './stored/earlier-breakdowns.ts';
 import { earlierResultsIn, type EarlierResults } from './stored/earlier-results.ts';
+import { paymentsFor, type Payments } from './stored/payments.ts';
 import { storedAnswer, type History, type ReleasedAnswer, type StoredStatement } from './stored/reuse.ts';
 
 export interface BudgetRequest {
@@ -59,6 +63,8 @@ export interface BudgetRequest {
   readonly keepsBounds?: boolean;
   /** Borrows no histogram of another period. A fit or a study must find the same plan again. */
   readonly ownPeriodOnly?: boolean;
+  /** Set if earlier Tasks on the same data count toward the budget. */
+  readonly adding?: Adding | undefined;
   /** Bounds by hand, each by the name of a column or of a sum. */
   readonly bounds?: ReadonlyMap<string, number>;
 }
@@ -73,6 +79,8 @@ export interface Preparation extends BudgetedReport, Knowledge {
   /** The most rho that it takes. Counts, sums and means may have another limit than the requested rho. */
   readonly limit: Rho;
   readonly reused: ReadonlyMap<string, ReleasedAnswer>;
+  /** The earlier Tasks that count toward `budgets` and `bounds`. */
+  readonly payments: Payments;
   readonly pricing: Pricing | undefined;
   /**
    * One for each aggregate that must be asked. They are provisional while bounds are missing, and
@@ -228,7 +236,12 @@ const mayWeigh = ({ within }: BudgetRequest, { needsApproval }: Setting): boolea
 
 interface Allocation extends Pick<Preparation, 'known' | 'earlier' | 'pricing'> {
   readonly budgets: AggregateBudget[];
+  /** The rho that a first Task gets. */
+  readonly searchRho: number;
 }
+
+/** A histogram that had this part of a new one's budget is used, even if it is faint. */
+const NEARLY_PAID = 0.8;
 
 /**
  * Prices the aggregates that must be asked, and looks for stored histograms of their sums. Wherever
@@ -238,32 +251,43 @@ const allocateBudgets = async (
   history: History,
   limits: AggregateBudget[],
   request: BudgetRequest,
-  basis: Knowledge,
+  basis: Knowledge & Pick<Preparation, 'payments'>,
   borrows: boolean,
 ): Promise<Allocation> => {
-  const { setting, earlier } = basis;
+  const { setting, earlier, payments } = basis;
   const { pricing, likely } = request.target
     ? pricingFor(request.target, history.report, limits, basis)
     : { pricing: undefined, likely: limits };
   const own = await usableHistograms(usesStoredSearches(request) ? history.tasks : [], likely, setting);
   const borrowed = await borrowedFor(history, borrows ? likely : [], own, setting, mayWeigh(request, setting));
+  const searches = limits.map(({ aggregate }) => payments.get(aggregate.key)?.search);
+  const paidUp = searches.flatMap((search, i) =>
+    search && search.rho >= NEARLY_PAID * BOUND_SEARCH.share * likely[i]!.rho ? [...search.histograms] : [],
+  );
   const known = {
     ...basis.known,
     spendable: spendableBySum(limits, request),
-    histograms: new Map([...borrowed.histograms, ...own]),
+    histograms: new Map([...paidUp, ...borrowed.histograms, ...own]),
     peopleBounds: borrowed.peopleBounds,
   };
-  const budgets = limits.map((limit, i) => {
-    const forHistograms = needsHistograms(limit, known, pricing) ? BOUND_SEARCH.share * likely[i]!.rho : 0;
-    return evenBudget(limit.aggregate, limit.rho - forHistograms, { known, setting });
+  const toBuy = limits.map((limit, i) => {
+    const wanted = needsHistograms(limit, known, pricing) ? BOUND_SEARCH.share * likely[i]!.rho : 0;
+    return Math.max(wanted - (searches[i]?.rho ?? 0), Math.min(wanted, leastSearchFor(limit.aggregate)));
   });
-  return { known, earlier, pricing, budgets };
+  // The sums keep their share of the limit, or their answer would not be found again under it.
+  const paid = limits.map(({ rho }, i) =>
+    Math.min(searches[i]?.rho ?? 0, Math.max(0, BOUND_SEARCH.share * rho - toBuy[i]!)),
+  );
+  const budgets = limits.map(({ aggregate, rho }, i) =>
+    evenBudget(aggregate, rho - paid[i]! - toBuy[i]!, { known, setting }),
+  );
+  return { known, earlier, pricing, budgets, searchRho: rhoOf(limits) - rhoOf(budgets) - total(paid) };
 };
 
 /** Plans the first Task, if any histogram is missing. */
 const planHistograms = async (
   history: History,
-  { budgets, pricing }: Allocation,
+  { budgets, pricing }: Pick<Allocation, 'budgets' | 'pricing'>,
   request: BudgetRequest,
   setting: Setting,
 ): Promise<TaskRequest['plan'] | undefined> => {
@@ -277,6 +301,7 @@ export const withoutSums = (question: BudgetedReport): Preparation => ({
   limit: question.budgetRequest.rho,
   known: { histograms: new Map(), given: new Map() },
   reused: new Map(),
+  payments: new Map(),
   earlier: new Map(),
   pricing: undefined,
   budgets: [],
@@ -306,16 +331,22 @@ export const prepareSums = async (
   const usualLimits = spendingLimits(report, budgetRequest.rho, basis);
   const limits = scaledLimits(usualLimits, report, budgetRequest.target, basis);
   const limit = limits === usualLimits ? budgetRequest.rho : rhoOf(limits);
-  const history = { report, tasks: limits.length > 0 ? await runner.stored(report) : [] };
+  const history = { report, tasks: limits.length > 0 ? linked(await runner.stored(report)) : [] };
 
   const reused = await reusableAnswers(history, limits, budgetRequest, basis);
   const unanswered = limits.filter(({ aggregate }) => !reused.has(aggregate.key));
+  const payments = await paymentsFor(history, unanswered, budgetRequest.adding);
   const prepareWith = async (earlier: EarlierResults, borrows = false): Promise<Preparation> => {
-    const allocation = await allocateBudgets(history, unanswered, budgetRequest, { ...basis, earlier }, borrows);
-    const { budgets } = allocation;
+    const { searchRho, ...allocation } = await allocateBudgets(
+      history,
+      unanswered,
+      budgetRequest,
+      { ...basis, earlier, payments },
+      borrows,
+    );
     const plan = await planHistograms(history, allocation, budgetRequest, setting);
-    const bounds = plan && requestOf('bounds', { report, reused }, plan, rhoOf(unanswered) - rhoOf(budgets));
-    return { report, budgetRequest, setting, limit, reused, ...allocation, bounds };
+    const bounds = plan && requestOf('bounds', { report, reused, payments }, plan, searchRho);
+    return { report, budgetRequest, setting, limit, reused, payments, ...allocation, bounds };
   };
 
   const newest = await earlierResultsIn(history, unanswered);

@@ -18,6 +18,7 @@ import {
 import { loadPostgres } from '@scs/planner/postgres';
 import { ScsError } from '../../errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
+import { differenceNote } from '../output/combination-notes.ts';
 import { prepare } from './prepare.ts';
 import { budgetRequestOf, type QuoteRequest } from './budget-request.ts';
 import { accuracyRefusal } from './budget/accuracy-refusal.ts';
@@ -33,9 +34,10 @@ import {
   type Preparation,
 } from './preparation.ts';
 import { costOf, obstacleTo, specOf, type QuoteContext, type Terms } from './quote-context.ts';
-import type { StoredTask, TaskRunner } from './runner.ts';
+import type { ReleasedTask, StoredTask, TaskRunner } from './runner.ts';
 import { sitesIn } from './sites/context.ts';
 import { storedByText } from './stored/by-text.ts';
+import { releasesBefore } from './stored/payments.ts';
 import { plannedRequests } from './tasks.ts';
 import { deprecationsIn, lastingNotes, quoteAt, type Quote } from '../quote/quote.ts';
 
@@ -58,6 +60,9 @@ const roundedBounds = ({ budgets, known }: Preparation): Note[] =>
         ),
       ),
   );
+
+const paidBefore = ({ payments }: Preparation): ReleasedTask[] =>
+  (['answer', 'bounds'] as const).flatMap((purpose) => releasesBefore(purpose, payments));
 
 /** Whether the quote is an upper limit, because the earlier Tasks decide the cost. */
 export const mayCostLess = (preparation: Preparation): boolean =>
@@ -145,6 +150,7 @@ export const quoteOf = async (
   const forecasts = forecastIn(preparation, quoteContext);
   const notes = [
     ...partsIn(preparation).flatMap(roundedBounds),
+    ...differenceNote(partsIn(preparation).flatMap(paidBefore)),
     // A limit that has grown falls again as the budget is used, so it foretells no shortage.
     ...(pace && !hasGrownLimit(preparation) ? [pace] : []),
     ...requests.flatMap((request) => deprecationsIn(specOf(request, quoteContext), quoteContext)),

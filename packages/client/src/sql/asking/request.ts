@@ -6,11 +6,18 @@ import { ScsError } from '../../errors.ts';
 import { checkPresentation } from '../../task/annotation.ts';
 import { presentationOf } from './present.ts';
 import type { TaskRequest } from './runner.ts';
+import { releasesBefore, type Payments } from './stored/payments.ts';
+
+interface Asked {
+  readonly report: Report;
+  readonly reused?: ReadonlyMap<string, unknown>;
+  readonly payments?: Payments;
+}
 
 /** The text leaves out the statements whose answers are `reused`. Throws ScsError. */
 export const requestOf = (
   purpose: TaskRequest['purpose'],
-  { report, reused = new Map() }: { readonly report: Report; readonly reused?: ReadonlyMap<string, unknown> },
+  { report, reused = new Map(), payments = new Map() }: Asked,
   plan: ReportPlan,
   rho: Rho,
 ): TaskRequest => {
@@ -34,6 +41,7 @@ export const requestOf = (
       : asked.map((statement) => statement.text).join(';\n');
   const presentation = presentationOf(asked, plan);
   checkPresentation(presentation);
+  const addsTo = releasesBefore(purpose, payments).map(({ task }) => task);
   return {
     purpose,
     text,
@@ -41,6 +49,7 @@ export const requestOf = (
     presentation,
     planner: report.planner,
     epsilon,
+    ...(addsTo.length > 0 && { addsTo }),
     ...(report.only && { only: report.only }),
   };
 };

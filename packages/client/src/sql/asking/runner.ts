@@ -20,6 +20,8 @@ export interface TaskRequest {
   readonly only?: readonly string[] | undefined;
   /** The histograms that the plan's bounds came from. The Task's result must bring them back. */
   readonly histograms?: PlanHistograms | undefined;
+  /** The names of the earlier Tasks to which it buys only the difference. */
+  readonly addsTo?: readonly string[] | undefined;
   /** The Task carries these for its answer. */
   readonly notes?: readonly Note[];
   /** In millionths. The Task costs a person epsilon^2 / 2 of rho in each Vault. */
@@ -27,12 +29,17 @@ export interface TaskRequest {
 }
 
 /** The opened result of a Task. */
-export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan' | 'histograms' | 'notes' | 'only'> {
+export interface ReleasedTask
+  extends TaskFacts, Pick<TaskRequest, 'plan' | 'histograms' | 'notes' | 'only' | 'addsTo'> {
   /**
    * Set for a Task that has just run ahead of the answering one. The plan alone does not show that
    * a Task answered a preliminary question.
    */
   readonly purpose?: TaskRequest['purpose'];
+  /** The results that it adds to, and is combined with. Undefined if nobody has looked for them. */
+  readonly earlier?: readonly ReleasedTask[] | undefined;
+  /** Set if it has just run, and its data turned out to differ from those of the Tasks that it adds to. */
+  readonly hasLostEarlier?: boolean;
   /** The names of a join's Vaults. */
   readonly joined?: readonly string[] | undefined;
   readonly noiseShares?: NoiseShares | undefined;
@@ -47,7 +54,8 @@ export interface ReleasedTask extends TaskFacts, Pick<TaskRequest, 'plan' | 'his
   readonly threshold: number;
 }
 
-export interface StoredTask extends Pick<TaskRequest, 'plan' | 'epsilon'> {
+export interface StoredTask extends Pick<TaskRequest, 'plan' | 'epsilon' | 'addsTo'> {
+  readonly name?: string;
   readonly isRunning?: boolean;
   /** Set if it only lends its histograms and sizes, and must not answer. */
   readonly onlyLends?: boolean;

@@ -9,6 +9,7 @@ import { asRho, epsilonFor, mention, msg, rhoFor, type Rho } from '@scs/protocol
 import { overOf, sizedAs } from '@scs/planner';
 import { ScsError } from '../../errors.ts';
 import { unknownSums } from './bounds/search.ts';
+import { purchaseOf, type Purchase } from './budget/difference.ts';
 import { budgetForAccuracy, evenBudget, leastPart, rhoOf, sumsPlan, type AggregateBudget } from './budget/split.ts';
 import { pricedBudgets } from './budget/target-error.ts';
 import { searchRequests } from './keys/search.ts';
@@ -20,7 +21,7 @@ import type { TaskRequest } from './runner.ts';
  * The budgets under the bounds that are known. With `within`, sums of unknown bound are not
  * priced yet.
  */
-export const finalBudgets = (preparation: Preparation): AggregateBudget[] => {
+const wantedBudgets = (preparation: Preparation): AggregateBudget[] => {
   const { budgets, pricing } = preparation;
   const { within, sumWeights } = preparation.budgetRequest;
   if (pricing) return pricedBudgets(pricing, budgets, preparation);
@@ -29,6 +30,17 @@ export const finalBudgets = (preparation: Preparation): AggregateBudget[] => {
     return within === undefined || unknownSums(even).length > 0 ? even : budgetForAccuracy(even, within, preparation);
   });
 };
+
+const purchasesOf = (preparation: Preparation): Purchase[] =>
+  wantedBudgets(preparation).map((wanted, i) => purchaseOf(wanted, preparation.budgets[i]!.rho, preparation));
+
+/** The budgets that the answers will rest on. */
+export const finalBudgets = (preparation: Preparation): AggregateBudget[] =>
+  purchasesOf(preparation).map(({ whole }) => whole);
+
+/** The part of them that earlier answers leave to buy. */
+export const boughtBudgets = (preparation: Preparation): AggregateBudget[] =>
+  purchasesOf(preparation).map(({ bought }) => bought);
 
 /** Rounding to two digits takes off less than 6 %, so advice with this margin stays in reach. */
 const ADVICE_MARGIN = 1.06;
@@ -64,7 +76,7 @@ const roundingFactor = (budgets: readonly AggregateBudget[], rho: Rho): number =
 export const requestFor = (preparation: Preparation): TaskRequest | undefined => {
   const { report, known } = preparation;
   const { within, maxRho } = preparation.budgetRequest;
-  const budgets = finalBudgets(preparation);
+  const budgets = boughtBudgets(preparation);
   if (budgets.length === 0) return undefined;
 
   const neededRho = rhoOf(budgets);

@@ -67,10 +67,16 @@ const paidSentences = (paid: readonly PrintableTask[]): string[] => {
   ];
 };
 
-const costSentences = ({ trial, tasks }: PrintableAnswer, now: Date): string[] => {
+const costSentences = ({ trial, tasks, tables }: PrintableAnswer, now: Date): string[] => {
   if (trial) return [...(trial.dummyData ? [] : ['Trial, not private.']), `${trialCostText(trial)}.`];
-  const stored = tasks.filter((task) => task.stored && task.purpose === 'answer');
-  return [...paidSentences(tasks.filter((task) => !task.stored)), ...stored.map((task) => taskNote(task, now).text)];
+  const addedTo = tasks.flatMap(({ addsTo = [] }) => addsTo);
+  const stored = tasks.filter((task) => task.stored && task.purpose === 'answer' && !addedTo.includes(task.task));
+  const combined = tables.flatMap(({ notes }) => notes).filter(({ code }) => code === 'answers-combined');
+  return [
+    ...paidSentences(tasks.filter((task) => !task.stored)),
+    ...stored.map((task) => taskNote(task, now).text),
+    ...new Set(textsOf(combined)),
+  ];
 };
 
 /** The warnings about the group, if any, and then the line itself. */

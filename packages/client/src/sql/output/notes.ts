@@ -29,6 +29,7 @@ import { dominantPart } from '../asking/bounds/dominant-cell.ts';
 import type { ReleasedTask } from '../asking/runner.ts';
 import type { AnsweredStatement } from '../asking/stored/reuse.ts';
 import { limitNotes } from './bounds.ts';
+import { aloneWarning, combinationNote } from './combination-notes.ts';
 import { cappedWarning } from './capped.ts';
 import type { PrintableAnswer, PrintableTask, PrintableTrial } from './printable-answer.ts';
 import { faintNotes, rankingNotes } from './ranking-notes.ts';
@@ -42,7 +43,9 @@ const MAX_NAMED_CELLS = 6;
 
 /** The Tasks behind the statements, each once. */
 export const releasesOf = (statements: readonly AnsweredStatement[]): ReleasedTask[] => {
-  const releases = statements.flatMap(({ answers }) => answers.map(({ release }) => release));
+  const releases = statements.flatMap(({ answers }) =>
+    answers.flatMap(({ release, combinedWith }) => [release, ...combinedWith]),
+  );
   const byTask = new Map(releases.map((release) => [release.task, release]));
   return [...byTask.values()];
 };
@@ -246,6 +249,7 @@ export const statementNotes = (answered: AnsweredStatement): Note[] => [
   ...samplingNotes(answered.statement),
   ...matchingNote(answered),
   ...derivationNote(answered),
+  ...combinationNote(answered),
 ];
 
 export const guessedWarning = (guessed: readonly string[]): Note[] => {
@@ -299,6 +303,7 @@ export const warningsOf = ({ statements }: { readonly statements: readonly Answe
     ),
   ),
   ...releasesOf(statements).flatMap(cappedWarning),
+  ...releasesOf(statements).flatMap(aloneWarning),
   ...guessedSumsWarning(statements.flatMap(sumsWithGuessedBound)),
 ];
 

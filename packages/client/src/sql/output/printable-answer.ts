@@ -15,6 +15,8 @@ export interface PrintableTask extends TaskFacts {
   readonly purpose: 'keys' | 'bounds' | 'subquery' | 'answer';
   /** True if an earlier question paid for it. */
   readonly stored: boolean;
+  /** The names of the earlier Tasks to which it bought only the difference. */
+  readonly addsTo?: readonly string[] | undefined;
   readonly domains: readonly string[];
   /** Set if GROUP BY vault made it ask this Vault alone. */
   readonly site?: string | undefined;

@@ -9,7 +9,7 @@
  * A measured loss is noisy, so a cell that passes this test may still be heavy. `loadsByNorm` then
  * reverses the burden of proof for the cells whose people are far larger than the others.
  */
-import type { Estimate } from '@scs/protocol/sql';
+import { deviationAt, type Estimate } from '@scs/protocol/sql';
 import { CELL_BIAS } from '../../tuning.ts';
 import { clamp, normalTail, Z95 } from '../../numbers/gaussian.ts';
 import { total } from '../../numbers/total.ts';
@@ -46,14 +46,15 @@ const pooled = (ratios: readonly Ratio[]): number => {
  * `noise` is that of a numerator less the table's ratio times its denominator. A cell that does not
  * stand out to either side takes the `usual` ratio, which is that of all cells but the heavy ones.
  */
-const tested = (ratios: readonly Ratio[], noise: number) => {
+const tested = (ratios: readonly Ratio[], noise: number, sum: Estimate) => {
   if (ratios.length < 2) return [];
   const ofTable = pooled(ratios);
   const denominators = total(ratios.map(({ denominator }) => denominator));
   const scored = ratios.map((one) => {
     // The table's ratio holds the noise of this cell, and of all others.
     const leverage = one.denominator / denominators;
-    const standardError = noise * Math.sqrt((1 - leverage) ** 2 + (ratios.length - 1) * leverage ** 2);
+    const ownNoise = deviationAt(sum, one.cell) / sum.deviation || 1;
+    const standardError = noise * Math.sqrt((ownNoise * (1 - leverage)) ** 2 + (ratios.length - 1) * leverage ** 2);
     const z = (one.numerator - ofTable * one.denominator) / standardError;
     const standsOut = normalTail(Math.abs(z)) < CELL_BIAS.level / ratios.length;
     return { ...one, standsOut, isHeavy: standsOut && z > 0 };
@@ -86,7 +87,9 @@ const measuredLoad = (isHeavy: boolean, rate: number, ratio: number): CellLoad =
  */
 export const loadsByLoss = (kept: Estimate, centred: Estimate): CellLoads => {
   const { ratios, noise } = measuredRatios(kept, centred);
-  return new Map(tested(ratios, noise).map(({ cell, isHeavy, ratio }) => [cell, measuredLoad(isHeavy, ratio, ratio)]));
+  return new Map(
+    tested(ratios, noise, kept).map(({ cell, isHeavy, ratio }) => [cell, measuredLoad(isHeavy, ratio, ratio)]),
+  );
 };
 
 /** `people` counts the people of each cell, and `clipped` those of the table who were clipped. */
@@ -102,7 +105,7 @@ export const loadsByMean = (
   const mostClipped = clipped ? Math.max(0, clipped.values[0]!) + Z95 * clipped.deviation : Infinity;
   const { ofBound, timesOthers, clippedShare } = CELL_BIAS.saturatedMean;
   return new Map(
-    tested(ratios, noise).map(({ cell, isHeavy, ratio, usual }) => {
+    tested(ratios, noise, released).map(({ cell, isHeavy, ratio, usual }) => {
       // Values that lie close together, such as ages, are near their bound without being clipped.
       const mayBeClipped = ratio > timesOthers * usual && mostClipped > clippedShare * people.values[cell]!;
       const isSaturated = isHeavy && ratio > ofBound && mayBeClipped;

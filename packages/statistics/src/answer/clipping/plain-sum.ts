@@ -2,7 +2,7 @@
  * A plan may centre a sum to lower its noise: for ages from 0 to 100, it adds up `age - 50`. A
  * histogram is of the values themselves, so losses are estimated for the plain, uncentred sums.
  */
-import type { Estimate } from '@scs/protocol/sql';
+import { deviationAt, type Estimate } from '@scs/protocol/sql';
 import { centringOf, clippingRange, momentsAt, withoutMiddles } from '@scs/planner/formats';
 import type { PrintableAggregate, PrintableSum } from '../printable.ts';
 import type { AggregateAnswer, PlainSum } from '../sums.ts';
@@ -22,11 +22,16 @@ interface Multiple {
 }
 
 /** Adds multiples of other sums to each shown cell. Their independent noise adds in quadrature. */
-export const plusMultiples = ({ values, deviation }: Estimate, terms: readonly Multiple[]): Estimate => ({
+export const plusMultiples = ({ values, deviation, deviations }: Estimate, terms: readonly Multiple[]): Estimate => ({
   values: values.map((value, cell) =>
     value === null ? null : terms.reduce((sum, { of, times }) => sum + times * of.values[cell]!, value),
   ),
   deviation: Math.hypot(deviation, ...terms.map(({ of, times }) => times * of.deviation)),
+  ...(deviations && {
+    deviations: deviations.map((own, cell) =>
+      Math.hypot(own, ...terms.map(({ of, times }) => times * deviationAt(of, cell))),
+    ),
+  }),
 });
 
 /**

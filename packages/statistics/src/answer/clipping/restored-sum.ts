@@ -10,7 +10,7 @@
  * the bound, and are clipped to it. Each `Loss` is one simulated outcome, with the totals of the
  * norms that were `lost` and `kept` (loss.ts).
  */
-import type { Estimate } from '@scs/protocol/sql';
+import { deviationAt, type Estimate } from '@scs/protocol/sql';
 import { remembered } from '@scs/protocol/core';
 import { LOSS } from '../../tuning.ts';
 import {
@@ -58,11 +58,15 @@ export const quantilesOf = <Item>(
 };
 
 /** A sum with nothing added back. Its interval and its draws cover only the noise. */
-export const noisedSum = ({ values, deviation }: Estimate, seed: number): TrueSum => ({
-  value: (cell) => values[cell]!,
-  interval: (cell) => ({ low: values[cell]! - Z95 * deviation, high: values[cell]! + Z95 * deviation }),
-  draws: (cell) => stratifiedNormals(seedOf(seed, cell)).map((noise) => values[cell]! + deviation * noise),
-});
+export const noisedSum = (noised: Estimate, seed: number): TrueSum => {
+  const at = (cell: number, deviations: number): number =>
+    noised.values[cell]! + deviations * deviationAt(noised, cell);
+  return {
+    value: (cell) => noised.values[cell]!,
+    interval: (cell) => ({ low: at(cell, -Z95), high: at(cell, Z95) }),
+    draws: (cell) => stratifiedNormals(seedOf(seed, cell)).map((noise) => at(cell, noise)),
+  };
+};
 
 /**
  * Applies one formula to the values of some sums, to their intervals' ends and to their draws.
@@ -258,7 +262,7 @@ const restoredInterval = (table: TableLoss, cell: number): Interval => {
   const { noised, least, middle, most, unevenness } = table;
   const noisedValue = noised.values[cell]!;
   const size = Math.abs(noisedValue);
-  const bothSides = Math.hypot(Z95 * noised.deviation * (1 + middle.share), most.unsigned);
+  const bothSides = Math.hypot(Z95 * deviationAt(noised, cell) * (1 + middle.share), most.unsigned);
   const ifMoreLost = Math.hypot(size * (most.share - middle.share), Z95 * unevenness(cell, middle));
   const ifLessLost = Math.hypot(size * (middle.share - least.share), Z95 * unevenness(cell, middle));
 
@@ -275,8 +279,8 @@ const restoredInterval = (table: TableLoss, cell: number): Interval => {
 
 const restoredDraws = (table: TableLoss, cell: number, seeds: Seeds): number[] => {
   const { outcomes, cancelled, unevenness } = table;
-  const { values, deviation } = table.noised;
-  const noisedValue = values[cell]!;
+  const deviation = deviationAt(table.noised, cell);
+  const noisedValue = table.noised.values[cell]!;
   const sign = signOf(table, noisedValue);
   const noise = stratifiedNormals(seedOf(seeds.sum, cell));
   const ownNormal = normalsOf(seeds.sum, cell);

@@ -5,6 +5,7 @@
  * For example, a stored table by month answers a question by year. A month that was suppressed for
  * too few people adds nothing to the year's value, but widens its interval.
  */
+import { deviationAt } from '@scs/protocol/sql';
 import { weightAt } from '@scs/planner/formats';
 import { intervalOfDraws, SIMULATIONS, Z95, type Interval } from '../../numbers/gaussian.ts';
 import type { PrintableAggregate } from '../printable.ts';
@@ -46,7 +47,8 @@ const drawsOfTotal = (stored: EstimatedSum, cells: readonly number[]): number[] 
 const intervalOfTotal = (stored: EstimatedSum, cells: readonly number[]): Interval => {
   if (cells.length === 1) return stored.interval(cells[0]!);
   const value = total(cells.map(stored.value));
-  const halfWidth = Z95 * Math.hypot(...cells.map((cell) => stored.noised.deviation / weightAt(stored.weights, cell)));
+  const halfWidth =
+    Z95 * Math.hypot(...cells.map((cell) => deviationAt(stored.noised, cell) / weightAt(stored.weights, cell)));
   const ofNoise = { low: value - halfWidth, high: value + halfWidth };
   if (!stored.losses) return ofNoise;
   const { low, high } = intervalOfDraws(drawsOfTotal(stored, cells));

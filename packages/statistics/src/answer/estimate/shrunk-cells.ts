@@ -3,7 +3,7 @@
  * most one deviation of its noise, stays inside its interval, and leaves every total as it is.
  */
 import { hasPeriods, weightAt } from '@scs/planner/formats';
-import type { Dimension } from '@scs/protocol/sql';
+import { deviationAt, type Dimension } from '@scs/protocol/sql';
 import { clamp, Z95 } from '../../numbers/gaussian.ts';
 import { SHRINKAGE } from '../../tuning.ts';
 import type { PrintableAggregate } from '../printable.ts';
@@ -80,7 +80,7 @@ const shiftsOf = (
   const { noised, weights } = sums[measure.sums[0]!]!;
   const cells = placed.map(({ values, index, row, column }) => {
     const { low, high } = values[at]!.interval();
-    const released = noised.deviation / weightAt(weights, index) / (measure.divisor ?? 1);
+    const released = deviationAt(noised, index) / weightAt(weights, index) / (measure.divisor ?? 1);
     // Reconciling tables takes some of the released noise away, which shows in the interval.
     return { value: values[at]!.value, deviation: Math.min(released, (high - low) / (2 * Z95)), row, column };
   });

@@ -9,6 +9,7 @@
  * measure with `ranges` is centred to lower its noise: for y in [0, 100], the sums add up y - 50
  * and (y - 50)² - 1250.
  */
+import { deviationAt } from '@scs/protocol/sql';
 import { centringOf } from '@scs/planner/formats';
 import { once } from '@scs/protocol/core';
 import type { PrintableMeasure, Statistic } from '../printable.ts';
@@ -144,12 +145,13 @@ export const rangeOf = ({
 
 const quantileValue = (
   statistic: Extract<Statistic, { kind: 'quantile' }>,
-  { noised: { values, deviation }, losses }: EstimatedSum,
+  { noised: histogram, losses }: EstimatedSum,
   cell: number,
   normal: Normal,
 ): NoisedValue => {
   const bins = statistic.edges.length - 1;
-  const noised = { statistic, deviation, counts: values.slice(cell * bins, (cell + 1) * bins).map(Number) };
+  const counts = histogram.values.slice(cell * bins, (cell + 1) * bins).map(Number);
+  const noised = { statistic, deviation: deviationAt(histogram, cell * bins), counts };
   const lostShare = losses ? lostShares(losses)(0.5) : 0;
   const interval = quantileInterval(noised, lostShare);
   const value = clamp(quantileEstimate(noised), interval);
@@ -174,8 +176,10 @@ const distinctValue = (
 ): NoisedValue => {
   // By the union bound, noise lifts any empty bin so far in fewer than 3 of 100 cells.
   const deviations = Math.sqrt(2 * Math.log(5 * (most + 1)));
-  const present = histograms.flatMap(({ noised: { values, deviation } }, i) =>
-    values.slice(cell * bins[i]!, (cell + 1) * bins[i]!).filter((people) => Number(people) > deviations * deviation),
+  const present = histograms.flatMap(({ noised }, i) =>
+    noised.values
+      .slice(cell * bins[i]!, (cell + 1) * bins[i]!)
+      .filter((people) => Number(people) > deviations * deviationAt(noised, cell * bins[i]!)),
   );
   const low = Math.min(most, present.length);
   const high = histograms[0]!.noised.deviation > 0 ? most : low;

@@ -8,7 +8,7 @@
  * among so many, and otherwise faint. Faint cells are shown only if most of them have people.
  */
 import { once } from '@scs/protocol/core';
-import { CLEAR_SUM_DEVIATIONS, type Estimate } from '@scs/protocol/sql';
+import { CLEAR_SUM_DEVIATIONS, deviationAt, type Estimate } from '@scs/protocol/sql';
 import { normalTail, Z95 } from '../../numbers/gaussian.ts';
 import { widened } from '../intervals/possible.ts';
 import type { DerivableAnswer } from './roll-up.ts';
@@ -23,8 +23,10 @@ const leastZ = (passes: (z: number) => boolean, most = 10): number => {
 };
 
 /** A cell's distance from zero, in deviations. A percentile's bins are added up. */
-const scoreOf = ({ values, deviation }: Estimate, cell: number, cells: number): number => {
+export const scoreOf = (sum: Estimate, cell: number, cells: number): number => {
+  const { values } = sum;
   const bins = values.length / cells;
+  const deviation = deviationAt(sum, cell * bins);
   return Math.abs(total(values.slice(cell * bins, (cell + 1) * bins).map(Number))) / (deviation * Math.sqrt(bins));
 };
 
@@ -35,8 +37,8 @@ export type Levels = readonly number[] | undefined;
 const EMPTY_CELLS_SHOWN = { strict: 0.01, release5: 0.1 };
 
 /** The chance that noise lifts an empty cell over the minimum. */
-const passChanceOf = ({ sums, release }: AggregateAnswer): number =>
-  release ? normalTail(release.threshold / sums[0]!.deviation) : 0;
+const passChanceOf = ({ sums, release, passChance }: AggregateAnswer): number =>
+  passChance ?? (release ? normalTail(release.threshold / sums[0]!.deviation) : 0);
 
 const suppressedIn = ({ sums }: AggregateAnswer): number => sums[0]!.values.filter((count) => count === null).length;
 
@@ -119,9 +121,9 @@ export const areMostlyReal = (answer: AggregateAnswer, faint: number, ruledOut =
 /** The answer as if the aggregator had suppressed these cells too. */
 export const withoutCells = (answer: DerivableAnswer, isHidden: readonly boolean[]): DerivableAnswer => {
   if (!isHidden.includes(true)) return answer;
-  const sums = answer.sums.map(({ values, deviation }) => {
+  const sums = answer.sums.map(({ values, ...noise }) => {
     const binsPerCell = values.length / isHidden.length;
-    return { values: values.map((value, i) => (isHidden[Math.floor(i / binsPerCell)] ? null : value)), deviation };
+    return { values: values.map((value, i) => (isHidden[Math.floor(i / binsPerCell)] ? null : value)), ...noise };
   });
   return { ...answer, sums };
 };
@@ -198,7 +200,9 @@ export const afterSelection = (
     if (isShownBySum(answer, cell)) return index > 0 && score >= cutoffAsClearSum() ? cutoffAsClearSum() : 0;
     const standsOutAlone =
       levels && !isFaint?.[cell] && standingOut(sums, levels, cell).every((other) => other === index);
-    return standsOutAlone ? cutoffs.alone : cutoffs.besideOthers;
+    const least = index === 0 ? answer.leastCounts?.[cell] : undefined;
+    const ofMinimum = least === undefined ? cutoffs.besideOthers : least / deviationAt(sums[0]!, cell);
+    return standsOutAlone ? Math.max(cutoffs.alone, ofMinimum) : ofMinimum;
   };
   /** How much further the end lies than without suppression. */
   const shiftAt = (cell: number): number => {

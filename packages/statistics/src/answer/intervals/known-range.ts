@@ -5,6 +5,7 @@
  * A measure, such as a mean, is computed from sums, whose indexes it lists. An index finds a sum's
  * definition in `aggregate`, its released values in `answer`, and its estimate in `estimated`.
  */
+import { deviationAt } from '@scs/protocol/sql';
 import type { PrintableMeasure } from '../printable.ts';
 import { isClipped } from '../clipping/report.ts';
 import { isAdditive, rangeOf } from '../estimate/statistics.ts';
@@ -39,16 +40,15 @@ const largestContribution = ({ aggregate, answer }: EstimatedAggregate, index: n
 const mostPeople = (estimated: EstimatedAggregate, cell: number, deviations: number): number => {
   const { aggregate, answer, sums: estimates } = estimated;
   const { factors: sharedClippingFactors } = aggregate;
-  const releasedCount = answer.sums[PEOPLE];
+  const releasedCount = answer.sums[PEOPLE]!;
   // The estimate has a count of its own if it was added up from a finer stored table.
   const isDerived = estimates[PEOPLE]!.noised !== releasedCount;
   const isClippedWithOtherSums = sharedClippingFactors[PEOPLE] !== undefined;
   if (!answer.bounds || isDerived || isClippedWithOtherSums) return Infinity;
   if (answer.hasCappedPeople || isClipped(estimated)) return Infinity;
-  const { values, deviation } = releasedCount!;
   // A person in many cells counts for less than one in each.
   const mostPeoplePerUnit = Math.max(1, largestContribution(estimated, PEOPLE) / answer.bounds[PEOPLE]!);
-  return (values[cell]! + deviations * deviation) * mostPeoplePerUnit;
+  return (releasedCount.values[cell]! + deviations * deviationAt(releasedCount, cell)) * mostPeoplePerUnit;
 };
 
 /** An upper limit of the measure's absolute value, before its divisor. */

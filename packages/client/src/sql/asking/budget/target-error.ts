@@ -170,8 +170,11 @@ const leastSearchOf = (sums: number): number => (sums * LEAST_HISTOGRAM) / BOUND
 const measuredIn = (aggregate: PrivateAggregate): number =>
   aggregate.sums.filter((_, i) => isMeasured(aggregate, i)).length;
 
+/** The least rho of a first Task for this aggregate. */
+export const leastSearchFor = (aggregate: PrivateAggregate): number => measuredIn(aggregate) * LEAST_HISTOGRAM;
+
 /** The aggregate's rho at which its smallest part gets `LEAST_PART`. */
-const leastRhoOf = (budget: AggregateBudget): number => (LEAST_PART * budget.rho) / leastPart(budget);
+export const leastRhoOf = (budget: AggregateBudget): number => (LEAST_PART * budget.rho) / leastPart(budget);
 
 /** The least limit that pays for both the aggregate's histograms and its answer. */
 export const leastLimitOf = (budget: AggregateBudget): number =>

@@ -5,13 +5,23 @@
  * a `lengths` statement has the histograms from which bounds are chosen. A planned sum's `length`
  * is its contribution bound.
  */
-import type { Note } from '@scs/protocol/core';
+import { isDeepStrictEqual } from 'node:util';
+import { rhoFor, type Note } from '@scs/protocol/core';
 import { noiseDraws } from '@scs/protocol/plan';
-import { isJoin, readAnswers, type ReportPlan, type SumsStatement } from '@scs/protocol/sql';
-import { Z95 } from '@scs/statistics/numbers';
+import {
+  isJoin,
+  outputVectors,
+  readAnswers,
+  type OutputVector,
+  type ReportPlan,
+  type SumsStatement,
+} from '@scs/protocol/sql';
+import { total, Z95 } from '@scs/statistics/numbers';
 import {
   boundText,
   centringAt,
+  combinedAnswer,
+  combinedEstimate,
   releasedSum,
   type AggregateSource,
   type DerivableAnswer,
@@ -26,12 +36,19 @@ import { hasCappedPeople } from '../../output/capped.ts';
 import { unitNoise } from '../bounds/sum-bound.ts';
 import { inUnitOf, isShownDirectly, scaledSums, type AggregateBudget } from '../budget/split.ts';
 import type { ReleasedTask, StoredTask } from '../runner.ts';
+import type { Adding } from './additions.ts';
 
 export interface ReleasedAnswer extends DerivableAnswer, AggregateSource {
   readonly release: ReleasedTask;
   readonly planned: SumsStatement;
   /** The bound of each sum. */
   readonly bounds: readonly number[];
+  /** The earlier results whose numbers it holds too. */
+  readonly combinedWith: readonly ReleasedTask[];
+  /** The rho behind its numbers. */
+  readonly rho: number;
+  /** The same with the earlier answers that it has replaced, because their bounds were too low. */
+  readonly paidRho: number;
 }
 
 /** A statement with the noised cells that feed it, and the rows that follow from them. */
@@ -42,6 +59,7 @@ export interface AnsweredStatement {
   readonly result: StatementResult;
   /** Set if it was paid for just now, and its error is above the target. */
   readonly missedTarget?: Note | undefined;
+  readonly adding?: Adding | undefined;
 }
 
 /** A statement with its released sums, before its rows are computed. */
@@ -79,16 +97,39 @@ export const answersOf = (release: ReleasedTask): ReturnType<typeof readAnswers>
 const boundAt = (planned: SumsStatement, index: number): number =>
   Number(planned.sums[index]!.length) * (centringAt({ planned }, index) ? 2 : 1);
 
-/** The answer to each statement of a result's plan. One that finds bounds has none. */
-export const answersByIndex = readOnce((release: ReleasedTask): readonly (ReleasedAnswer | undefined)[] => {
+/** The rho of each noised vector that `isWanted` picks, in the order of the plan. */
+export const rhoOfVectors = (
+  { plan, epsilon }: ReleasedTask,
+  isWanted: (vector: OutputVector) => boolean,
+): number[] => {
+  const vectors = outputVectors(plan);
+  const perWeight = rhoFor(epsilon) / total(vectors.map(({ weight }) => weight));
+  return vectors.filter(isWanted).map(({ weight }) => weight * perWeight);
+};
+
+const measuredBy = ({ sums, scaledDown, losses = [] }: SumsStatement) => [
+  sums.map(({ of, length }) => [of, length]),
+  scaledDown.map((count) => count.sums),
+  losses.map(({ sum }) => sum),
+];
+
+/** Whether two statements of one aggregate differ only in their noise. */
+export const measuresSame = (a: SumsStatement, b: SumsStatement): boolean =>
+  isDeepStrictEqual(measuredBy(a), measuredBy(b));
+
+const ownAnswers = readOnce((release: ReleasedTask): readonly (ReleasedAnswer | undefined)[] => {
   const answers = answersOf(release);
   return release.plan.statements.map((planned, i) => {
     if (planned.kind !== 'sums') return undefined;
     const { sums, scaledDown, clipped, losses = [] } = answers[i]!;
     const lossOfSum = new Map(planned.losses?.map(({ sum }, index) => [sum, losses[index]]));
+    const rho = total(rhoOfVectors(release, ({ statement }) => statement === i));
     return {
       release,
       planned,
+      combinedWith: [],
+      rho,
+      paidRho: rho,
       isJoined: isJoin(release.plan),
       site: release.chosen,
       joinSize: isJoin(release.plan) ? { vaults: release.vaults, sides: release.plan.sides.length } : undefined,
@@ -105,6 +146,24 @@ export const answersByIndex = readOnce((release: ReleasedTask): readonly (Releas
   });
 });
 
+const withEarlierAnswers = (own: ReleasedAnswer, key: string | undefined): ReleasedAnswer => {
+  const { earlier = [] } = own.release;
+  const paid = earlier.flatMap((one) => ownAnswers(one)[aggregateKeys(one.plan).lastIndexOf(key)] ?? []);
+  const same = paid.filter(({ planned }) => measuresSame(planned, own.planned));
+  return {
+    ...combinedAnswer([own, ...same]),
+    combinedWith: same.map(({ release }) => release),
+    rho: own.rho + total(same.map(({ rho }) => rho)),
+    paidRho: own.rho + total(paid.map(({ rho }) => rho)),
+  };
+};
+
+/** The answer to each statement of a result's plan, with those that it adds to. One that finds bounds has none. */
+export const answersByIndex = readOnce((release: ReleasedTask): readonly (ReleasedAnswer | undefined)[] => {
+  if (!release.earlier?.length) return ownAnswers(release);
+  return ownAnswers(release).map((own, i) => own && withEarlierAnswers(own, aggregateKeys(release.plan)[i]));
+});
+
 export const answerIn = (release: ReleasedTask, key: string): ReleasedAnswer | undefined =>
   answersByIndex(release)[aggregateKeys(release.plan).lastIndexOf(key)];
 
@@ -113,8 +172,7 @@ export const histogramKeys = (plan: ReportPlan): string[] =>
     statement.kind === 'lengths' ? statement.histograms.map(({ of }) => sumKey(plan, statement, of)) : [],
   );
 
-/** The histograms of a result, in the order of its plan. */
-export const histogramsByIndex = (release: ReleasedTask): NormHistogram[] => {
+const ownHistograms = (release: ReleasedTask): NormHistogram[] => {
   const answers = answersOf(release);
   return release.plan.statements.flatMap((statement, i) => {
     if (statement.kind !== 'lengths') return [];
@@ -123,6 +181,22 @@ export const histogramsByIndex = (release: ReleasedTask): NormHistogram[] => {
       const histogram = { ...answers[i]!.histograms[j]!, edges: edges.map(Number) };
       return weights ? { ...histogram, weights } : histogram;
     });
+  });
+};
+
+/** The histograms of a result, in the order of its plan, and combined with those that it adds to. */
+export const histogramsByIndex = (release: ReleasedTask): NormHistogram[] => {
+  const { plan, earlier = [] } = release;
+  if (earlier.length === 0) return ownHistograms(release);
+  const keys = histogramKeys(plan);
+  const others = earlier.flatMap(ownHistograms);
+  const otherKeys = earlier.flatMap((one) => histogramKeys(one.plan));
+  return ownHistograms(release).map((own, i) => {
+    const same = others.filter(
+      ({ edges, weights }, at) =>
+        otherKeys[at] === keys[i] && isDeepStrictEqual([edges, weights], [own.edges, own.weights]),
+    );
+    return same.length > 0 ? { ...own, ...combinedEstimate([own, ...same]) } : own;
   });
 };
 
@@ -154,7 +228,7 @@ const WITHIN_TOLERANCE = 1.001;
  * Whether the stored statement has every bound that the user or the statement fixes, and counted
  * the clipped people of each sum that may have clipped any.
  */
-const hasFittingBounds = (stored: SumsStatement, wanted: AggregateBudget): boolean =>
+export const hasFittingBounds = (stored: SumsStatement, wanted: AggregateBudget): boolean =>
   wanted.sums.every(({ sum, bound, source }, i) => {
     const storedBound = boundAt(stored, i);
     const isFixed = (source === 'given' || source === 'statement') && isMeasured(wanted.aggregate, i);
@@ -186,6 +260,17 @@ const isSumAccurate = (stored: SumsStatement, index: number, deviation: number, 
   return deviation / boundAt(stored, index) <= gain * unitNoise(rho * SAME_BUDGET, draws) * sum.sensitivity;
 };
 
+type StoredSums = Pick<ReleasedAnswer, 'sums' | 'planned'> & Partial<Pick<ReleasedAnswer, 'rho' | 'paidRho'>>;
+
+const isAccurate = (answer: StoredSums, wanted: WantedAccuracy): boolean => {
+  const { rho = 1, paidRho = rho } = answer;
+  // A budget is met also by the answers that this one has replaced. Otherwise each asking would pay again.
+  const credit = wanted.within === undefined ? Math.sqrt(rho / paidRho) : 1;
+  return answer.sums.every((_, i) =>
+    isSumAccurate(answer.planned, i, credit * releasedSum(answer, i).deviation, wanted),
+  );
+};
+
 /** The newest stored answer that is at least as accurate as one of this budget. */
 export const storedAnswer = async (
   tasks: readonly StoredTask[],
@@ -195,20 +280,16 @@ export const storedAnswer = async (
 ): Promise<ReleasedAnswer | undefined> => {
   const { aggregate } = wanted;
   const accuracy = { budget: wanted, draws, within };
-  for (const { plan, epsilon, open } of tasks.filter(({ onlyLends }) => !onlyLends)) {
+  for (const { plan, epsilon, addsTo, open } of tasks.filter(({ onlyLends }) => !onlyLends)) {
     const place = aggregateKeys(plan).lastIndexOf(aggregate.key);
     const stored = plan.statements[place];
     if (stored?.kind !== 'sums' || !hasFittingBounds(stored, wanted)) continue;
-    const isAccurateWith = (storedDraws: number): boolean => {
-      const { sums } = readAnswers(plan, { epsilon, vaults: storedDraws })[place]!;
-      return sums.every((_, i) =>
-        isSumAccurate(stored, i, releasedSum({ sums, planned: stored }, i).deviation, accuracy),
-      );
-    };
-    if (!isAccurateWith(draws)) continue;
+    const { sums } = readAnswers(plan, { epsilon, vaults: draws })[place]!;
+    if (!addsTo && !isAccurate({ sums, planned: stored }, accuracy)) continue;
     const release = await open();
+    const answer = release && answerIn(release, aggregate.key);
     // Only its result tells whether a Task shared its noise as well as a new one would.
-    if (release && isAccurateWith(noiseDraws(release))) return answerIn(release, aggregate.key);
+    if (answer && isAccurate(answer, accuracy)) return answer;
   }
   return undefined;
 };
