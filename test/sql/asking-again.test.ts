@@ -42,6 +42,20 @@ describe('more budget', () => {
     }
   });
 
+  test.each<[AskOptions, AskOptions]>([
+    [{ budget: 0.2 }, {}],
+    [{}, { budget: 4 }],
+    [{ epsilon: '0.01' }, { epsilon: '0.03' }],
+  ])('costs in all what the later options cost at first: %o, then %o', async (first, later) => {
+    const text = 'SELECT count(DISTINCT subject) FROM purchase WHERE spend > 2950';
+    const { asks } = shop.analyst('options');
+    const { paid } = await asks(text, first);
+    const more = await asks(text, later);
+    expect(codesOf(more.answer)).toContain('answers-combined');
+    expect(paid + more.paid).toBeLessThan(1.15 * (await shop.analyst('options').asks(text, later)).paid);
+    expect((await asks(text, later)).paid).toBe(0);
+  });
+
   test('pays for a new statement of a report in full, and for the difference of a stored one', async () => {
     const { asks } = shop.analyst('report');
     await asks(SALES, { budget: 2 });

@@ -225,10 +225,12 @@ export const forecast = (
   return report.statements.map((statement) => {
     const { aggregates, columns } = statement;
     const asked = aggregates.flatMap(({ key }) => budgets.get(key) ?? []);
+    const stored = aggregates.flatMap(({ key }) => reused.get(key) ?? []);
+    const releases = stored.flatMap(({ release, combinedWith }) => [release, ...combinedWith]);
     return {
       statement,
       cells: aggregates.reduce((sum, aggregate) => sum + possibleCellsIn(aggregate), 0),
-      storedIn: [...new Set(aggregates.flatMap(({ key }) => reused.get(key)?.release.task ?? []))],
+      storedIn: [...new Set(releases.map(({ task }) => task))],
       columns: columns
         .filter(({ measures }) => measures.length > 0)
         .map((column) => columnForecast(column, statement, preparation, budgets)),
