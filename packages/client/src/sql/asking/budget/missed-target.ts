@@ -123,9 +123,10 @@ interface PrintedCell {
 
 /** An open side does not count. The half width is at most `mostSkew` times the shorter side. */
 const printedCell = (shown: ResultValue, mostSkew: number): PrintedCell | undefined => {
-  const { text, interval, isFaint, mayBeBiased } = shown;
+  const { text, raw, interval, isFaint, mayBeBiased } = shown;
   if (text === null || !interval || isFaint || mayBeBiased) return undefined;
-  const value = Number(text);
+  // A shrunk number lies off its interval's middle, which would pass for a long tail.
+  const value = Number(raw ?? text);
   const { low, high } = interval.unbiased ?? interval;
   const sides = [value - low, high - value].filter(Number.isFinite);
   if (sides.length === 0) return undefined;
