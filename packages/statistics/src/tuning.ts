@@ -160,8 +160,8 @@ export const TARGET_ERROR = {
   missed: 1.4,
   /** A question stops above so many times the default target. */
   useless: 1.6,
-  /** A sum's price grows with this power of its accuracy. Noise alone gives 2, but the bound rises too. */
-  pricePower: 2.3,
+  /** A sum's price grows with this power of its accuracy. Noise alone gives 2, and clipping a Pareto index of 3 gives 3. */
+  pricePower: 3,
   /** The first Task of a question that may stop takes at most this part of the limit. */
   firstTask: 0.09,
   /** A stored answer is reused if its error is at most this many times a target that the user named. */

@@ -14,12 +14,13 @@ import { budgetName } from '@scs/protocol/governance';
 import { populationOf } from '@scs/statistics/answer';
 import { total, Z95 } from '@scs/statistics/numbers';
 import { sizedAs, type PrivateAggregate, type Report } from '@scs/planner';
-import { ALL_NOISE, BOUND_SEARCH, TARGET_ERROR } from '@scs/statistics/tuning';
+import { ALL_NOISE, TARGET_ERROR } from '@scs/statistics/tuning';
 import { ScsError } from '../../../errors.ts';
 import { possibleCellsIn, unitNoise } from '../bounds/sum-bound.ts';
-import { bestCaseFactor, errorAt, leastError, rhoForError, type Knowledge } from './expected-error.ts';
-import { largestShare, percent } from './rounding.ts';
-import { evenBudget, sharesOf, type AggregateBudget, type Basis } from './split.ts';
+import { bestCaseFactor, errorAt, leastError, type Knowledge } from './expected-error.ts';
+import { priceAdvice } from './named-price.ts';
+import { percent } from './rounding.ts';
+import { evenBudget, type AggregateBudget, type Basis } from './split.ts';
 import { areLarge, isEarlierBlurred, judgedFor, type Pricing } from './target-error.ts';
 
 /** The parts of a preparation by which a question is judged. */
@@ -33,7 +34,6 @@ interface Judged extends Knowledge {
   readonly bounds: object | undefined;
 }
 
-const OTHER_WAYS = 'coarser cells or a longer period';
 /** A large budget, with which to test whether any error can be expected yet. */
 const AMPLE_RHO = 1;
 
@@ -51,41 +51,6 @@ const allowedError = (limit: AggregateBudget, pricing: Pricing, knowledge: Knowl
   if (awaitingHistogram.some(([i]) => isEarlierBlurred(limit, i, knowledge))) return Infinity;
   if (!isRequired) return error * TARGET_ERROR.useless;
   return error * (awaitingHistogram.length > 0 ? TARGET_ERROR.refusalMargin : 1);
-};
-
-/** Names the budget that gives the target error to this same question. */
-const adviceFor = (
-  { aggregate, rho }: AggregateBudget,
-  error: number,
-  pricing: Pricing,
-  preparation: Judged,
-): Message => {
-  const { share } = sharesOf(preparation.report.statements).find((one) => one.aggregate.key === aggregate.key)!;
-  // The aggregate gets this rho of a whole budget, beside the other statements and a new search for bounds.
-  const ofWhole = share * (1 - BOUND_SEARCH.share) * pricing.epochRho;
-  const most = largestShare(pricing);
-  const best = errorAt(aggregate, most * ofWhole, preparation);
-  if (best === undefined)
-    return msg`The Vaults hold too few people for it. It needs a larger ${mention('budget')} or coarser cells.`;
-  const larger = msg`It needs a larger ${mention('budget')}, ${OTHER_WAYS}.`;
-  if (best === Infinity) {
-    const { limit, budgetRequest } = preparation;
-    const usual = msg`Try ${mention('budget', percent(budgetRequest.rho / pricing.epochRho))}, ${OTHER_WAYS}.`;
-    const advice = limit < budgetRequest.rho ? ifSettable(usual, larger) : larger;
-    return msg`Too few people stand out from the noise to name a price. ${advice}`;
-  }
-  const foretold = best > pricing.error ? Infinity : rhoForError(aggregate, pricing.error, most * ofWhole, preparation);
-  // The forecast keeps the doubt of today's histogram, but a larger budget buys a clearer one.
-  const scaled = pricing.isRequired ? Infinity : rho * (error / pricing.error) ** TARGET_ERROR.pricePower;
-  const needed = Math.min(foretold, scaled) / ofWhole;
-  if (needed <= most) {
-    const enough = msg`About ${mention('budget', percent(needed))} would give ±${percent(pricing.error)}.`;
-    return ifSettable(msg`${enough} It needs less with ${OTHER_WAYS}.`, larger);
-  }
-  if (pricing.isRequired) return msg`No budget is enough. It needs a larger ${mention('within')}, ${OTHER_WAYS}.`;
-  const atMost = Math.min(best, error * (rho / ofWhole / most) ** (1 / TARGET_ERROR.pricePower));
-  const even = msg`Even ${mention('budget', percent(most))} would give about ±${percent(atMost)}.`;
-  return ifSettable(msg`${even} It needs ${OTHER_WAYS}.`, larger);
 };
 
 /**
@@ -145,13 +110,6 @@ const statementName = ({ statements }: Report, aggregate: PrivateAggregate): str
   return statements.length > 1 ? `Statement ${index + 1}` : 'This';
 };
 
-/** Whether an earlier answer alone foretells an error that is allowed, whatever the new histograms say. */
-const isVouchedFor = ({ aggregate, rho }: AggregateBudget, { error }: Pricing, knowledge: Knowledge): boolean => {
-  if (!aggregate.sumKeys.some((key) => knowledge.earlier.get(key)?.cellSize !== undefined)) return false;
-  const withoutHistograms = { ...knowledge, known: { ...knowledge.known, histograms: new Map() } };
-  return (errorAt(aggregate, rho, withoutHistograms) ?? Infinity) <= error * TARGET_ERROR.useless;
-};
-
 /** Refuses if the aggregate's error would be too large even with all of its limit. */
 const largeErrorRefusal = (limit: AggregateBudget, pricing: Pricing, preparation: Judged): Message | undefined => {
   const { aggregate, rho } = limit;
@@ -162,15 +120,13 @@ const largeErrorRefusal = (limit: AggregateBudget, pricing: Pricing, preparation
   // refused only if the largest plausible cells would miss it too.
   const bestCase = isSizeKnown && !pricing.isRequired ? bestCaseFactor(aggregate, preparation) : 1;
   if (error <= bestCase * allowedError(limit, pricing, preparation)) return undefined;
-  // A histogram can be unlucky too. But a named error is a promise, which the histogram must support.
-  if (!pricing.isRequired && isVouchedFor(limit, pricing, preparation)) return undefined;
 
   const subject = statementName(preparation.report, aggregate);
   const atBest = isSizeKnown ? '' : ' at best';
   const outcome = error < 1 ? `have an error of ±${percent(error)}${atBest}` : 'be mostly noise';
   const share = percent(preparation.limit / pricing.epochRho);
   const taker = pricing.questions === undefined ? 'it' : `one of ${pricing.questions} questions`;
-  const advice = adviceFor(limit, error, pricing, preparation);
+  const advice = priceAdvice(limit, error, pricing, preparation);
   return msg`${subject} would ${outcome} with the ${share} of ${budgetName(pricing.period)} that ${taker} may take. ${advice}`;
 };
 

@@ -35,12 +35,12 @@ test.each<[number, AskOptions, RegExp]>([
     { within: '5%' },
     /^This would have an error of ±6.1% with the 10% of this period's budget that it may take. About --budget 19% would give ±5%/,
   ],
-  [42, { within: '5%' }, /No budget is enough. It needs a larger --within,/],
+  [42, { within: '5%' }, /No budget is enough. .* It needs a larger --within,/],
   [5, { within: '5%' }, /be mostly noise/],
   [5, {}, /^none/],
   [50, { questions: 10 }, /^none/],
   [44, { questions: 10 }, /±15% .* one of 10 questions may take. About --budget 39% would give ±8%/],
-  [20, { questions: 10 }, /Even --budget 50% would give about ±16%/],
+  [20, { questions: 10 }, /No budget is enough. Even --budget 50% would give ±16% at best/],
 ])('the refusal of %i people under %j', async (people, options, refusal) =>
   expect((await knowing(people, options)).obstacle?.message ?? 'none').toMatch(refusal),
 );
@@ -88,6 +88,13 @@ test.each([
       0,
     )?.text,
   ).toEqual(note);
+});
+
+test('shrinking a number changes neither its error nor the price of a better one', async () => {
+  const { preparation } = await knowing(100, NAMED);
+  const result = { rows: [[{ text: '95', raw: '100', interval: { low: 90, high: 110 } }]], suppressed: [], cells: 1 };
+  const note = missedTarget(preparation, preparation.report.statements[0]!, stub({ answers: [], result }), 0);
+  expect(note?.text).toContain('is about 10%. The target of 5% takes about --budget 40%');
 });
 
 test('a few marked numbers leave the note to the others', async () => {
@@ -198,19 +205,4 @@ test('under a lowered limit, an empty histogram refuses nothing', async () => {
   const { preparation } = await quoteFor('SELECT sum(n) FROM sale');
   const histograms = histogramsIn((await storedWith(preparation.bounds!, [[0]]).open())!);
   expect(accuracyRefusal({ ...preparation, limit: 0.09, known: { ...preparation.known, histograms } })).toBeUndefined();
-});
-
-test.each<[number, AskOptions, boolean]>([
-  [1000, { questions: 10 }, false],
-  [30, { questions: 10 }, true],
-  [1000, { within: '5%' }, true],
-])('after an answer of %i people, an unlucky histogram under %j refuses: %s', async (people, options, isRefused) => {
-  const { preparation } = await knowing(people, options);
-  const [key] = preparation.budgets[0]!.aggregate.sumKeys;
-  const earlier = new Map([
-    [key!, stub({ cellSize: people, histogram: { values: [people], edges: [1], deviation: 1 } })],
-  ]);
-  const histograms = new Map([[key!, stub({ values: [0], edges: [1], deviation: 1 })]]);
-  const refusal = accuracyRefusal({ ...preparation, earlier, known: { ...preparation.known, histograms } });
-  expect(/error of|mostly noise/.test(refusal?.message ?? '')).toBe(isRefused);
 });

@@ -1,0 +1,85 @@
+/**
+ * Tells a refused question what would give it the target error. A first Task shows too little for an exact forecast.
+ * So a price is named only if a cautious forecast reaches the target, and all budgets are ruled out only if the most
+ * hopeful one misses it. In between, the advice says that it can't tell.
+ */
+import { ifSettable, mention, msg, type Message } from '@scs/protocol/core';
+import type { Report } from '@scs/planner';
+import { BOUND_SEARCH, TARGET_ERROR } from '@scs/statistics/tuning';
+import {
+  bestCaseFactor,
+  errorAt,
+  histogramsOf,
+  leastError,
+  rhoForError,
+  visiblePart,
+  type Knowledge,
+} from './expected-error.ts';
+import { largestShare, percent } from './rounding.ts';
+import { scaledSums, sharesOf, type AggregateBudget } from './split.ts';
+import type { Pricing } from './target-error.ts';
+
+interface Refused extends Knowledge {
+  readonly report: Report;
+  readonly budgetRequest: { readonly rho: number };
+  /** The most rho that the question could take. */
+  readonly limit: number;
+}
+
+const OTHER_WAYS = 'coarser cells or a longer period';
+
+/** A first Task's noise hides the far tail, so what clipping takes is partly a guess. */
+const restsOnTail = ({ sums }: AggregateBudget): boolean =>
+  scaledSums({ sums }).some((i) => sums[i]!.source !== 'given');
+
+/**
+ * The least error that a budget can give, whose forecast is `foretold`. That forecast is exact unless it has guessed
+ * the cells' size or what clipping takes. Then only the number of people is sure.
+ */
+const leastErrorOf = (budget: AggregateBudget, foretold: number, refused: Refused): number => {
+  const { aggregate, rho } = budget;
+  if (!restsOnTail(budget) && bestCaseFactor(aggregate, refused) === 1) return foretold;
+  const people = [...histogramsOf(aggregate, refused).values()].map((histogram) => visiblePart(histogram).people);
+  const most = Math.max(0, ...people);
+  return most > 0 ? Math.min(foretold, leastError(aggregate, rho, most, refused.setting)) : 0;
+};
+
+/** `error` is the forecast for all of the `limit`. */
+export const priceAdvice = (limit: AggregateBudget, error: number, pricing: Pricing, refused: Refused): Message => {
+  const { aggregate, rho } = limit;
+  const { share } = sharesOf(refused.report.statements).find((one) => one.aggregate.key === aggregate.key)!;
+  // The aggregate gets this rho of a whole budget, beside the other statements and a new search for bounds.
+  const ofWhole = share * (1 - BOUND_SEARCH.share) * pricing.epochRho;
+  const most = largestShare(pricing);
+  const mostRho = most * ofWhole;
+  const foretold = errorAt(aggregate, mostRho, refused);
+  if (foretold === undefined)
+    return msg`The Vaults hold too few people for it. It needs a larger ${mention('budget')} or coarser cells.`;
+  const larger = msg`It needs a larger ${mention('budget')}, ${OTHER_WAYS}.`;
+  if (foretold === Infinity) {
+    const usualRho = refused.budgetRequest.rho;
+    const usual = msg`Try ${mention('budget', percent(usualRho / pricing.epochRho))}, ${OTHER_WAYS}.`;
+    const advice = refused.limit < usualRho ? ifSettable(usual, larger) : larger;
+    return msg`Too few people stand out from the noise to name a price. ${advice}`;
+  }
+  // The forecast keeps the doubt of today's histogram, but a larger budget buys a clearer one.
+  const { pricePower } = TARGET_ERROR;
+  const scaledRho = pricing.isRequired ? Infinity : rho * (error / pricing.error) ** pricePower;
+  const foretoldRho = foretold > pricing.error ? Infinity : rhoForError(aggregate, pricing.error, mostRho, refused);
+  const needed = Math.min(foretoldRho, scaledRho) / ofWhole;
+  const unless = restsOnTail(limit) ? ', unless a few people add far more than the rest' : '';
+  if (needed <= most) {
+    const enough = msg`About ${mention('budget', percent(needed))} would give ±${percent(pricing.error)}${unless}.`;
+    return ifSettable(msg`${enough} It needs less with ${OTHER_WAYS}.`, larger);
+  }
+  const whole = mention('budget', percent(most));
+  const otherWays = pricing.isRequired ? msg`a larger ${mention('within')}, ${OTHER_WAYS}` : OTHER_WAYS;
+  const least = leastErrorOf({ ...limit, rho: mostRho }, foretold, refused);
+  if (least > pricing.error) {
+    const even = ifSettable(msg` Even ${whole} would give ±${percent(least)} at best.`);
+    return msg`No budget is enough.${even} It needs ${otherWays}.`;
+  }
+  const cautious = pricing.isRequired ? foretold : Math.min(foretold, error * (rho / mostRho) ** (1 / pricePower));
+  const outlook = ifSettable(msg` With ${whole}, expect ±${percent(cautious)} or better${unless}.`);
+  return msg`Too little is known to name a price.${outlook} It needs less with ${otherWays}.`;
+};
