@@ -107,6 +107,12 @@ spec:
                   minimum: 2
                   maximum: 100000
                   format: int64
+                heaviest:
+                  description: Most of the records that 1 % of subjects hold, in percent.
+                  type: integer
+                  minimum: 4
+                  maximum: 100
+                  format: int64
                 subject:
                   description: Own name of the person's column.
                   type: string

@@ -242,6 +242,12 @@ spec:
                 long:
                   description: Whether some values are longer than the part that SQL sees.
                   type: boolean
+                heaviest:
+                  description: Most of the total that 1 % of subjects hold, in percent.
+                  type: integer
+                  minimum: 4
+                  maximum: 100
+                  format: int64
                 measure:
                   description: Public bounds of sums, means and quantiles (B7); for numbers.
                   type: object

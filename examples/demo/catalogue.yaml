@@ -13,6 +13,7 @@ overlapBound: 1000
 table: retail.purchase
 description: Purchases of households at shops. At most three Vaults hold one household.
 overlapBound: 3
+heaviest: 8%
 columns:
   purchase_day:
     type: date
@@ -52,12 +53,14 @@ columns:
   spend:
     type: integer
     from: purchase.cents
+    heaviest: 8%
     unit: cents
     measure: { low: 0, high: 20000, grid: [0, 250, 500, 1000, 1500, 2000, 3000, 4000, 6000, 8000, 12000, 20000] }
     description: Price paid. In spec.query, a household's total is clipped to 200 dollars.
   total_spend:
     type: integer
     from: purchase.cents
+    heaviest: 8%
     unit: cents
     measure: { low: 0, high: 1000000 }
     description: Price paid. In spec.query, a household's total is clipped to 10,000 dollars.
@@ -72,6 +75,7 @@ columns:
   quantity:
     type: integer
     from: purchase.quantity
+    heaviest: 20%
     measure: { low: 0, high: 1000 }
     description: Items bought. Fuel counts in small units of volume.
   income_band:

@@ -8,14 +8,15 @@ table: study.patient
 rows: one-per-subject
 columns:
   sex: [F, M]
-  age: { type: integer, range: [18, 100], unit: years, description: Age at enrolment. }
+  age: { type: integer, range: [18, 100], heaviest: 4%, unit: years, description: Age at enrolment. }
   smoker: boolean
-  creatinine: { type: decimal, places: 2, range: [0.4, 2.5], unit: mg/dL, description: In serum at enrolment. }
+  creatinine: { type: decimal, places: 2, range: [0.4, 2.5], heaviest: 4%, unit: mg/dL, description: In serum at enrolment. }
   enrolled: { type: date, finest: month }
-  follow_up: { type: integer, range: [0, 2200], unit: days, description: From enrolment to death or the last contact. }
+  follow_up: { type: integer, range: [0, 2200], heaviest: 4%, unit: days, description: From enrolment to death or the last contact. }
   died: { type: boolean, description: Whether the follow-up ended with death. }
 ---
 table: study.visit
+heaviest: 5%
 columns:
   visit: key
   ward: [outpatient, emergency, inpatient]
@@ -24,12 +25,14 @@ columns:
 ---
 table: study.diagnosis
 description: Each illness of a patient, at the visit that found it.
+heaviest: 5%
 columns:
   visit: key
   code: { type: text, description: A code in the form of ICD-10. }
   seen: { type: date, finest: month }
 ---
 table: study.prescription
+heaviest: 5%
 columns:
   drug: [metformin, insulin, gliclazide, ramipril, amlodipine, atorvastatin, salbutamol, sertraline, paracetamol]
   started: { type: date, finest: month }

@@ -12,6 +12,7 @@ subject: viewer_id
 unshared: [email]
 joins: [publisher.viewer]
 maxRows: 3
+heaviest: 4%
 columns:
   email: { identifier: email, joins: [brand.sale] }
   shown: date
@@ -19,6 +20,7 @@ columns:
 table: brand.sale
 subject: customer_id
 maxRows: 2
+heaviest: 4%
 columns:
   email: { identifier: email }
   sold: date

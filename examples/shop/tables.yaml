@@ -6,6 +6,7 @@ columns:
   segment: [home, business]
 ---
 table: shop.orders
+heaviest: 4%
 subject: customer_id
 key: order_id
 links:
@@ -15,6 +16,7 @@ columns:
   ordered: { type: date, finest: month }
 ---
 table: shop.line
+heaviest: 5%
 subject: { through: order_id }
 key: [order_id, line_number]
 links:
@@ -24,7 +26,7 @@ columns:
   order_id: key
   line_number: integer
   product_id: integer
-  quantity: { type: integer, range: [1, 10] }
+  quantity: { type: integer, range: [1, 10], heaviest: 5% }
 ---
 table: shop.product
 rows: without-people

@@ -292,7 +292,7 @@ describe('output', () => {
     const [{ rows, suppressed, scaledDown, columns }] = Object(answerJson(answer, NOW)).statements;
     expect(text).toContain(`- May be biased: about ${scaledDown.value} people`);
     expect([rows.length, suppressed, columns[1].unit]).toEqual([5, [['2017-03-01']], 'cents']);
-    const { value, raw, unbiased } = rows[0].sum;
+    const { value, unbiased } = rows[0].sum;
     expect([unbiased.low < value, value < unbiased.high]).toEqual([true, true]);
     const [drawn] = answerView(answer, catalogue, NOW).tables;
     expect(drawn!.columns[1]).toMatchObject({ unit: 'cents', currency: '' });
@@ -306,7 +306,7 @@ describe('output', () => {
     const bound = '"clipped at 2,000 cents in sum(spend) a person"';
     expect(answerCsv(answer).split('\n').slice(0, 4)).toEqual([
       'month,sum,sum_low,sum_high,sum_unit,suppressed,cells_suppressed,people_scaled_down,vaults_answered,vaults_total,noise_only,sum_clipped,sum_clipped_low,sum_clipped_high,sum_bound',
-      `2017-01-01,${value},,,cents,false,1,${scaledDown.value},3,3,sum,${raw},${clipped.low},${clipped.high},${bound}`,
+      `2017-01-01,${value},,,cents,false,1,${scaledDown.value},3,3,sum,${value},${clipped.low},${clipped.high},${bound}`,
       expect.stringMatching(/^2017-02-01,/),
       `2017-03-01,,,,cents,true,1,${scaledDown.value},3,3,sum,,,,${bound}`,
     ]);

@@ -1,5 +1,8 @@
 /** Intervals where noise hides a few people who hold most of a sum. */
 import { expect, test } from 'vitest';
+import { roundHeaviest } from '@scs/ingest/staging';
+import { lowestHeaviest } from '@scs/statistics/internal/answer/testing/made-up.ts';
+import { total } from '@scs/statistics/numbers';
 import { snapshotOfRows } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { seededRandom } from './purchases.ts';
 import { askedOften, labCatalogue } from './types/lab-values.ts';
@@ -11,10 +14,18 @@ const MINORITIES = {
   'rows with higher values': { count: 30, times: 1.5 },
   'rows with far higher values': { count: 30, times: 2.3 },
   'rows with lower values': { count: 30, times: 0.2 },
-  'of both than any interval assumes': { count: 20, times: 10 },
+  'of both': { count: 20, times: 10 },
   none: { count: 1, times: 1 },
 };
 type Minority = keyof typeof MINORITIES;
+
+/** The declarations that `table new` would propose for these people's records. */
+const declaredFor = (records: readonly (readonly { 'lab.result.creatinine': number }[])[]) => ({
+  ofRows: roundHeaviest(lowestHeaviest(records.map(({ length }) => length))),
+  ofValues: roundHeaviest(
+    lowestHeaviest(records.map((rows) => total(rows.map((row) => row['lab.result.creatinine'])))),
+  ),
+});
 
 /** A number for `shape` is the index of a power law. */
 const asked = async (column: string, people: number, shape: Minority | number, range: string, rows = 'many') => {
@@ -26,7 +37,7 @@ const asked = async (column: string, people: number, shape: Minority | number, r
     return Array.from({ length: count }, () => ({ subject, 'lab.result.creatinine': Math.round(times * usual) }));
   });
   using snapshot = await snapshotOfRows(labCatalogue(), records.flat());
-  const catalogue = labCatalogue({ rows, range });
+  const catalogue = labCatalogue({ rows, range, ...declaredFor(records) });
   return (await askedOften(`SELECT ${column} FROM result`, snapshot, 100, catalogue)).columns[0]!;
 };
 
@@ -46,7 +57,7 @@ test.each<[string, number, Minority, string]>([
   ['sum(creatinine)', 500, 'rows with far higher values', '[0, 5]'],
   ['avg(creatinine)', 500, 'rows with far higher values', '[0, 5]'],
   ['avg(creatinine)', 500, 'rows with lower values', '[0, 2]'],
-  ['sum(creatinine)', 1500, 'of both than any interval assumes', ''],
+  ['sum(creatinine)', 1500, 'of both', ''],
 ])('the interval of %s of %i people holds a minority with more %s', { timeout: 120_000 }, async (...terms) => {
   expect((await asked(...terms)).coverage).toBeGreaterThanOrEqual(0.85);
 });
@@ -78,7 +89,7 @@ const askedOf = async (text: string, people: number, rowsOf: (subject: number) =
     rowsOf(subject).map(([value, age]) => ({ subject, 'lab.result.creatinine': value!, 'lab.result.age': age! })),
   );
   using snapshot = await snapshotOfRows(labCatalogue(), records.flat());
-  return await askedOften(text, snapshot, 40, labCatalogue({ rows: 'many', range: '' }));
+  return await askedOften(text, snapshot, 40, labCatalogue({ rows: 'many', range: '', ...declaredFor(records) }));
 };
 
 test('a ratio per person keeps the allowance for a minority with many rows', { timeout: 120_000 }, async () => {

@@ -90,7 +90,7 @@ const OLDER = written(
 columns: { coupon: [SPRING], paid: timestamp, month: date, product: text, invoice_no: key, name: text, shop: [north] }`,
 );
 const genesisAt = (protocolVersion: number): string =>
-  written('versioned.bin', encodeGenesis(aGenesis({ catalogue: demo, protocolVersion })));
+  written('versioned.bin', encodeGenesis(aGenesis({ protocolVersion })));
 
 test('a file that was voted below version 8 tells the digest that it got then', async () => {
   const shown = (file: string) => symphony(['group', 'genesis', 'show', genesisAt(7), '--catalogue', file]);

@@ -66,7 +66,7 @@ export const savedResults = (folder: string, now: Date): SavedResults => {
 export const releasedFields = ({ released }: Pick<SavedResults, 'released'>, name: string): object =>
   JSON.parse(released(`${name}.json`), (key, value: unknown): unknown => {
     if (['low', 'high', 'standardError', 'p'].includes(key)) return expect.toBeOneOf([expect.any(Number), null]);
-    if (['notes', 'warnings', 'problems'].includes(key)) return expect.any(Array);
+    if (['notes', 'allNotes', 'warnings', 'problems'].includes(key)) return expect.any(Array);
     return key === 'mostlyNoise' ? undefined : value;
   }) as object;
 

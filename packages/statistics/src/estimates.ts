@@ -45,7 +45,7 @@ export interface Estimate extends Partial<TrialFacts> {
    * The number with each person counted only up to the column's contribution bound. Unlike `value`,
    * it adds no estimate of the part beyond that bound, so its interval rests on no model.
    */
-  readonly clipped?: { readonly value: number; readonly low: number; readonly high: number };
+  readonly clipped?: { readonly value: number; readonly low: number; readonly high: number; readonly raw?: number };
 }
 
 /** A regression's coefficient. Its interval, standard error and p cover sampling and noise. */

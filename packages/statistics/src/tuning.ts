@@ -182,34 +182,18 @@ export const TARGET_ERROR = {
   mostSkew: 1.5,
 };
 
-/**
- * Noise can hide a few very heavy people. So an interval also allows for alternatives to the fitted
- * histogram: a heavy minority, or a power law. Evidence: test/sql/minority.long.test.ts, and
- * sql-studies without its held-out half.
- */
+/** Noise can hide a few very heavy people. Evidence: tools/bench/sql/hidden-people.ts. */
 export const HIDDEN_PEOPLE = {
-  /**
-   * An alternative is ruled out if the noised counts fall so many deviations short of it.
-   * `amongMany` is for a minority in a sum without a limit, which is tried in many bins and so
-   * passes more easily. With 2.3 there, the interval of a sum of 1,000 people is ten times as wide.
-   */
-  ruledOut: { alone: 2.3, amongMany: 1.3 },
-  /** A minority has this share of the people, and up to so many times the mean value or rows. */
-  share: 0.05,
-  timesMean: 36,
-  /** If it has many rows, their values are up to so many times the others'. */
-  unlikeValues: 3,
-  /** It may lie further out if so many deviations of its people are seen. */
-  standsOut: { timesMean: 1000, deviations: 3 },
-  paretoIndices: Array.from({ length: 15 }, (_, i) => 1.1 + 0.05 * i),
-  /** A power law starts at the last bin with so many deviations of people. */
-  clear: 6,
-  /** It ends where a bin expects fewer people than this. */
-  fewest: 0.05,
+  /** So many deviations of people can lie in a histogram's far bins unseen. */
+  deviations: 3,
+  /** They likely exist if a declaration, less this factor for its rounding, exceeds the fit by this share of the total. */
+  likely: { rounding: 1.5, share: 0.05 },
+  /** Without a declaration, an interval allows for this minority where noise could hide it, and the answer warns. */
+  assumed: { share: 0.05, timesMean: 36 },
   /** This quantile of the fitted losses may be spread evenly over the cells. Set on CDNOW. */
   evenLoss: 0.9,
   /**
-   * A simulated run assumes the heaviest alternative if its normal draw is above this. Those runs
+   * A simulated run assumes the hidden loss if its normal draw is above this. Those runs
    * are a few more than an interval leaves out.
    */
   drawsAbove: 1.75,

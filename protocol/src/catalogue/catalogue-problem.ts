@@ -153,7 +153,9 @@ const settingProblems = function* (
   if (isTableRule(derivation) && (granularity.minimumBuckets ?? unsupportedDays))
     yield `kind ${kind} has no such granularity`;
   if (groupable && !canBeGroupable(derivation)) yield `kind ${kind} can't be grouped by`;
-  if (measure && !(kind === 'aggregate' && derivation.unit === 'number')) yield 'only numbers are measured';
+  const isTotalled = kind === 'aggregate' && derivation.unit === 'number';
+  if (measure && !isTotalled) yield 'only numbers are measured';
+  if (attribute.heaviest && !isTotalled && kind !== 'number') yield 'only an integer or a decimal takes heaviest';
   if (attribute.common && kind !== 'text') yield 'only a free text has common values';
   if (attribute.long && kind !== 'text') yield 'only a free text can be long';
   if (attribute.period && source.type !== 'date') yield 'only a date has a period';

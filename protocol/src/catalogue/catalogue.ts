@@ -11,6 +11,7 @@ import * as z from 'zod';
 import { DeclaredType } from './declared-type.ts';
 import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest, type Digest } from '../core/encoding/hash.ts';
+import { Heaviest } from './heaviest.ts';
 import { NumberText, Places } from './numbers.ts';
 
 const tableName = z
@@ -68,6 +69,8 @@ export const Domain = z.strictObject({
    * reads this setting.
    */
   maxRows: z.int().min(2).max(MAX_ROW_LIMIT).exactOptional(),
+  /** The most of its rows that the heaviest 1 % of people hold, in percent. */
+  heaviest: Heaviest.exactOptional(),
   /** The table's own name for the person's column, such as patient_id. */
   subject: name.exactOptional(),
   /** No two subjects of a Vault should share a value of these identifiers. No slice relies on that. */
@@ -269,7 +272,7 @@ export const QueryAttribute = z.strictObject({
   /** Vaults refuse a row in which it would be NULL. Neither privacy nor cost may rely on that. */
   nullable: z.literal(false).exactOptional(),
   ...DeclaredType.shape,
-  // Only planners read the next four hints, so privacy does not depend on them.
+  // Only planners read the next five hints, so privacy does not depend on them.
   /** The values of a free text that are cells without a search. The commonest comes first. */
   common: z.array(z.string().min(1).max(64)).min(1).max(MAX_COMMON_VALUES).exactOptional(),
   /** A date stands for its period, and SQL sees that period's first day. */
@@ -278,6 +281,8 @@ export const QueryAttribute = z.strictObject({
   key: z.literal(true).exactOptional(),
   /** Some values of this free text are longer than the part that SQL sees. */
   long: z.literal(true).exactOptional(),
+  /** The most of this number's total that the heaviest 1 % of people hold, in percent. */
+  heaviest: Heaviest.exactOptional(),
   /** Only numbers have bounds. */
   measure: MeasureBounds.optional(),
   /** Shown beside a number, such as "cents". */

@@ -25,6 +25,7 @@ export {
   semanticVersion,
   type Link,
 } from './catalogue.ts';
+export { Heaviest, HEAVIEST, heldAtMost } from './heaviest.ts';
 export { identifierName, identifiersOf, unapprovedJoin, type Identifier } from './identifiers.ts';
 export { onlyTightens } from './tightening.ts';
 export { connectedTables, unapprovedSides, unapprovedTables } from './joined-tables.ts';

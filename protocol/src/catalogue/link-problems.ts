@@ -140,6 +140,8 @@ export const linkProblemsOf = (catalogue: Catalogue, domain: Domain): Record<str
   subject: [...subjectProblems(catalogue, domain)],
   rows: isWithoutPeople(domain) ? [...withoutPeopleProblems(catalogue, domain)] : [],
   maxRows: domain.rows && domain.maxRows ? [`maxRows does not go with rows: ${domain.rows}; leave one out`] : [],
+  heaviest:
+    domain.rows && domain.heaviest ? [`heaviest does not go with rows: ${domain.rows}; give it to a column`] : [],
   unshared: (domain.unshared ?? [])
     .filter((name) => !identifiersOf(catalogue, domain.name).some((one) => one.name === name))
     .map((name) => `${name} is no identifier of this table; write ${name}: { identifier: email } among its columns`),

@@ -6,7 +6,7 @@ import { recordAttributesOf } from './lookup.ts';
 
 /** A field that definitions gain later counts as a change, unless a caller names it. */
 const textWithout = (definition: object, ...ignored: string[]): string => {
-  const skipped = ['description', 'state', 'successor', ...ignored];
+  const skipped = ['description', 'state', 'successor', 'heaviest', ...ignored];
   return hex(encodeCanonical(Object.fromEntries(Object.entries(definition).filter(([key]) => !skipped.includes(key)))));
 };
 
@@ -27,7 +27,7 @@ const definitionOf = (catalogue: Catalogue, table: string) => {
 
 /**
  * Whether each of the tables stores the same under `voted`, and serves no more. A retired column, a
- * higher overlap bound and a new description only tighten.
+ * higher overlap bound, a new description and another `heaviest` only tighten.
  */
 export const onlyTightens = (accepted: Catalogue, voted: Catalogue, tables: readonly string[]): boolean =>
   tables.every((table) => {

@@ -6,6 +6,8 @@
 import * as z from 'zod';
 import { U64_MAX } from '../core/amounts.ts';
 import { Catalogue } from '../catalogue/catalogue.ts';
+import { laterSettingIn } from '../catalogue/later-settings.ts';
+import { LAST_FROZEN_PROTOCOL } from '../core/protocol-version.ts';
 import { decodeCanonical, encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest, type Digest } from '../core/encoding/hash.ts';
 import { INFLATION, mintedBy, YEAR_SECONDS } from '../economy/inflation.ts';
@@ -192,7 +194,16 @@ const supplyFits64Bits = z.refine<Genesis>((genesis) => supplyAfterSchedule(gene
     'allocations, reserve and all that the schedule mints must stay below 2^64 base units: the chain counts in 64 bits (K7)',
 });
 
+const catalogueFitsVersion = z.refine<Genesis>(
+  ({ protocolVersion, catalogue }) => protocolVersion > LAST_FROZEN_PROTOCOL || !laterSettingIn(catalogue),
+  {
+    path: ['protocolVersion'],
+    message: `must be at least ${LAST_FROZEN_PROTOCOL + 1} where a table has heaviest or identifier: hash`,
+  },
+);
+
 export const Genesis = GenesisFields.check(
+  catalogueFitsVersion,
   escrowOutlastsTasks,
   ...policyChecks,
   pilotIsValid,

@@ -231,6 +231,7 @@ export const DomainSpec = z.object({
     .optional()
     .describe('Present if Vaults are to hold one record of each subject, or records of nobody.'),
   maxRows: z.int().min(2).max(100_000).optional().describe('Most records of one subject that answers count.'),
+  heaviest: z.int().min(4).max(100).optional().describe('Most of the records that 1 % of subjects hold, in percent.'),
   subject: attributeName.optional().describe("Own name of the person's column."),
   unshared: z.array(attributeName).max(8).optional().describe('Identifiers that no two subjects of a Vault share.'),
   key: z.array(attributeName).max(8).optional().describe('Columns in which no two records of a Vault agree.'),
@@ -430,6 +431,7 @@ export const QueryAttributeSpec = z.object({
   period: z.string().max(16).optional().describe('The period that each date stands for, such as month.'),
   key: z.boolean().optional().describe('Whether each value belongs to one person.'),
   long: z.boolean().optional().describe('Whether some values are longer than the part that SQL sees.'),
+  heaviest: z.int().min(4).max(100).optional().describe('Most of the total that 1 % of subjects hold, in percent.'),
   measure: z
     .object({
       low: z.int().describe("Least that a subject's total counts."),

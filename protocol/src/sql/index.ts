@@ -125,7 +125,7 @@ export { givesRows, MAX_ROW_COLUMNS, RowsPlan } from './rows-plan.ts';
 export { ColumnSource, ResolvedSql, withSources } from './sources.ts';
 export { linkedColumn, linkedField, linkedName, waysFrom, withLinkedColumns, type Step } from './linked-columns.ts';
 export { LinkPath, LinkStep, tableOf, tablesOf, type Table, type TableColumn, type TableLink } from './tables.ts';
-export { caseParts, commonType, isTime, type ColumnType, type ValueType } from './types.ts';
+export { caseParts, commonType, isNumber, isTime, type ColumnType, type ValueType } from './types.ts';
 export {
   hopFiles,
   linkedFiles,

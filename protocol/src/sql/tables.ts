@@ -82,6 +82,8 @@ export interface Table {
   readonly onePerSubject?: true;
   /** Answers count so many rows of a subject at most. A Vault may hold more. */
   readonly maxRows?: number;
+  /** The heaviest 1 % of people hold at most this percentage of its rows. Only intervals may rely on it. */
+  readonly heaviest?: number;
   /** No plan scans such a table. Its columns are reached by links (linked-columns.ts). */
   readonly withoutPeople?: true;
   /** The table's own name for the column `subject`. */
@@ -202,6 +204,7 @@ export const tableOf = (catalogue: CatalogueWithOwn, name: string): Table | unde
     overlapBound,
     ...(domain.rows === 'one-per-subject' && { onePerSubject: true }),
     ...(domain.maxRows && { maxRows: domain.maxRows }),
+    ...(domain.heaviest && { heaviest: domain.heaviest }),
     ...(isWithoutPeople(domain) && { withoutPeople: true }),
     ...(subject && { subject }),
     ...(unshared && { unshared }),

@@ -31,6 +31,7 @@ const columnOf = (attribute: QueryAttribute, from: string): ColumnDefinition => 
     ...(attribute.period && { period: attribute.period }),
     ...(attribute.key && { key: attribute.key }),
     ...(attribute.long && { long: attribute.long }),
+    ...(attribute.heaviest && { heaviest: attribute.heaviest }),
     ...(measure && { measure }),
     ...(unit !== undefined && { unit }),
     ...(description !== '' && { description }),

@@ -64,8 +64,10 @@ test('an affordable limit is the bound, and scales down the one person beyond it
   expect(text).not.toMatch(/may be|outliers/i);
 });
 
-test('a bound far below the limit warns, a trial explains the miss, and both remedies work', async () => {
-  const trial = new Trial(await visits('heavy.csv', 5000, (i) => (i < 40 ? 150 : 1)));
+test('without heaviest, a bound far below the limit warns, a trial explains the miss, and both remedies work', async () => {
+  const records = await visits('heavy.csv', 5000, (i) => (i < 40 ? 150 : 1));
+  const domains = records.catalogue.domains.map(({ heaviest: _declared, ...domain }) => domain);
+  const trial = new Trial({ ...records, catalogue: { ...records.catalogue, domains } });
   const { text, numbers } = await asked(trial, COUNT);
   expect(text).toContain('The total may be higher: the table allows a person 150 rows');
   expect(text).toContain(`from 10,960 to ${numbers[0]!.clipped!.value.toLocaleString('en')}.`);
@@ -87,7 +89,7 @@ test('an interval ends at what its people can add, also under a bound by hand', 
   expect(Math.abs(rows!.high - 3 * people!.high)).toBeLessThan(3);
 });
 
-test('the table adds the clipped value where hidden people widen the estimate, also to a difference', async () => {
+test('the table leads with the clipped value where hidden people widen the estimate, also to a difference', async () => {
   const trial = new Trial(await visits('few.csv', 1000, (i) => (i < 10 ? 100 : 2)));
   const {
     text,
@@ -95,7 +97,9 @@ test('the table adds the clipped value where hidden people widen the estimate, a
   } = await asked(trial, 'SELECT count(*) AS n, count(*) - count(DISTINCT subject) AS again FROM visit', {
     budget: 10,
   });
-  expect(text).toMatch(/truth +clipped +95 %[^]*n, again: clipped at [\d.]+ rows a person/);
+  expect(text).toMatch(
+    /n, up to [\d.]+ rows a person +95 % +n .* again, up to [^]*n, again: clipped at [\d.]+ rows a person/,
+  );
   expect(rest!.clipped!.value).toBe(rows!.clipped!.value - 1000);
 });
 

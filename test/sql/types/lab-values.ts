@@ -8,12 +8,12 @@ import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { snapshotOfRows, type TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { groupOf, seededRandom } from '../purchases.ts';
 
-export const labCatalogue = ({ rows = 'one-per-subject', range = '[0, 12]' } = {}) =>
+export const labCatalogue = ({ rows = 'one-per-subject', range = '[0, 12]', ofRows = 0, ofValues = 0 } = {}) =>
   withTableFile(
     `table: lab.result
-rows: ${rows}
+rows: ${rows}${ofRows && rows === 'many' ? `\nheaviest: ${ofRows}%` : ''}
 columns:
-  creatinine: { type: decimal, places: 2${range && `, range: ${range}`} }
+  creatinine: { type: decimal, places: 2${range && `, range: ${range}`}${ofValues ? `, heaviest: ${ofValues}%` : ''} }
   age: { type: integer, range: [18, 110] }`,
     'lab.yaml',
     'Usage',

@@ -3,7 +3,7 @@
  */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { textsOf } from '@scs/protocol/core';
-import { estimateNotes } from '@scs/client/internal/sql/output/clipping-notes.ts';
+import { uncheckedNotes } from '@scs/client/internal/sql/output/clipping-notes.ts';
 import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { askedOften, labCatalogue, labSnapshot } from './lab-values.ts';
 
@@ -33,7 +33,7 @@ test.each([
   expect(columns[0]!.halfWidth).toBeLessThan(within);
 });
 
-test('without a range, a mean allows for the few whom noise hides, and leads to a range', async () => {
+test('without a range, a mean allows for the few whom noise hides, and leads to a declaration', async () => {
   using few = await labSnapshot(2000);
   const { columns, answers } = await askedOften(
     'SELECT avg(creatinine) FROM result',
@@ -43,9 +43,7 @@ test('without a range, a mean allows for the few whom noise hides, and leads to 
   );
   expect(columns[0]!.coverage).toBeGreaterThanOrEqual(0.9);
   expect(columns[0]!.halfWidth).toBeLessThan(0.1);
-  expect(textsOf(estimateNotes(answers[0]!.result))[0]).toMatch(
-    /sum\(creatinine\).*less often than 95 %.*declare a narrow range/,
-  );
+  expect(textsOf(uncheckedNotes(answers[0]!.result))[0]).toMatch(/sum\(creatinine\) can miss.*heaviest from table new/);
 });
 
 test('a deviation that noise drowns never seems certain', async () => {

@@ -21,6 +21,7 @@ import { RHOS } from '../budgets.ts';
 import type { BenchReport } from '../report.ts';
 import { written } from './coverage/tables.ts';
 import { sessionSetting } from './session-setting.ts';
+import { HOUSEHOLDS } from './data.ts';
 
 /** The first is a tenth of the demo's budget. */
 const BUDGETS = RHOS['sql-breakdowns'];
@@ -45,7 +46,10 @@ const demoPurchases = (folder: string): Promise<{ catalogue: Catalogue; file: st
     const lists = { department: await valuesOf('department'), age_band: await valuesOf('age_band') };
     // The statements read only each household's total in a department.
     const query = `SELECT subject, department::VARCHAR AS department, age_band, sum(spend)::BIGINT AS spend FROM retail.purchase GROUP BY ALL`;
-    return { catalogue: aSqlCatalogue({ lists }), file: await written(db, join(folder, 'purchases.parquet'), query) };
+    return {
+      catalogue: aSqlCatalogue({ lists, heaviest: HOUSEHOLDS }),
+      file: await written(db, join(folder, 'purchases.parquet'), query),
+    };
   });
 
 type Row = StatementResult['rows'][number];

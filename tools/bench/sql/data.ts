@@ -17,6 +17,9 @@ export interface Purchases {
   readonly households: number;
 }
 
+/** As the demo's catalogue declares them. */
+export const HOUSEHOLDS = { rows: 8, spend: 8, quantity: 20 };
+
 const SOURCE_RECORDS = 1_469_307;
 const COLUMNS = {
   purchase_day: 'transaction_timestamp::DATE',
@@ -82,7 +85,7 @@ export const purchases = async (records = SOURCE_RECORDS): Promise<Purchases> =>
     const [counts] = (await db.runAndReadAll(`SELECT count(*), max(subject) FROM '${snapshot}'`)).getRows();
     return {
       snapshot,
-      catalogue: aSqlCatalogue({ lists }),
+      catalogue: aSqlCatalogue({ lists, heaviest: HOUSEHOLDS }),
       records: Number(counts![0]),
       households: Number(counts![1]),
     };

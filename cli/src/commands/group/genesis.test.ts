@@ -340,11 +340,6 @@ describe('what nobody is likely to mean is said when the file is built, and the 
       'No enterprise has contributesCompute: true',
     ],
     [
-      'it names an old version',
-      (t) => t.replace(/^protocolVersion: .*$/m, 'protocolVersion: 10'),
-      'begins with version 10 of the protocol. For a new group, write protocolVersion: 11',
-    ],
-    [
       'B4: a share pays for no task',
       (t) => t.replace('actorShareBasisPoints: 5000', 'actorShareBasisPoints: 1'),
       'is below privacy.leastMicroRhoPerTask, so nobody could ask anything.',
@@ -356,6 +351,14 @@ describe('what nobody is likely to mean is said when the file is built, and the 
     ],
   ])('%s', async (_what, change, sentence) => {
     const { code, err } = await build(change(text()));
+    expect([code, err]).toEqual([0, expect.stringContaining(sentence)]);
+  });
+  test('it names an old version', async () => {
+    const catalogue = readFileSync(join(folder, 'catalogue.yaml'), 'utf8').replaceAll(/^ *heaviest:.*\n/gm, '');
+    writeFileSync(join(folder, 'older.yaml'), catalogue);
+    const older = text().replace(/^protocolVersion: .*$/m, 'protocolVersion: 10');
+    const { code, err } = await build(older.replace('catalogue.yaml', 'older.yaml'));
+    const sentence = 'begins with version 10 of the protocol. For a new group, write protocolVersion: 11';
     expect([code, err]).toEqual([0, expect.stringContaining(sentence)]);
   });
   test('S2: a value of the catalogue in two groups, as a comma makes it', async () => {

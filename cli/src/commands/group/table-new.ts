@@ -59,7 +59,7 @@ const minimumPeopleOf = ({ text }: TableInvocation): number => {
 };
 
 /** Returns a line with the range or the values that a column's definition makes public, if any. */
-const publicLines = ({ name, derivation: rule, common }: ColumnDefinition): readonly string[] => {
+const valueLines = ({ name, derivation: rule, common }: ColumnDefinition): readonly string[] => {
   if (rule.kind === 'number' && rule.range) return [`  ${name}: from ${rule.range.low} to ${rule.range.high}`];
   const values = rule.kind === 'values' || rule.kind === 'listedNumbers' ? rule.values : common;
   if (!values) return [];
@@ -67,6 +67,13 @@ const publicLines = ({ name, derivation: rule, common }: ColumnDefinition): read
   const shown = values.slice(0, SHOWN_VALUES).map((value) => value || "''");
   const ending = hiddenCount > 0 ? `, and ${hiddenCount} more` : '';
   return [`  ${name}: ${shown.join(', ')}${ending}`];
+};
+
+const publicLines = ({ heaviest, columns }: TableDefinition): string[] => {
+  const declared = [{ name: 'rows', heaviest }, ...columns].filter((one) => one.heaviest);
+  const shares = declared.map((one) => `${one.heaviest}% of ${one.name}`).join(', ');
+  const heavy = shares === '' ? [] : [`  the heaviest 1% of people hold at most ${shares}`];
+  return [...columns.flatMap(valueLines), ...heavy];
 };
 
 /** Leaves out the settings that have their default values. */
@@ -159,7 +166,7 @@ const hasEnum = ({ columns }: TableDefinition): boolean => columns.some(({ sqlTy
 
 /** Says what the descriptions would reveal to the group. */
 const disclosureLines = (tables: readonly InferredTable[], minimumPeople: number): string[] => {
-  const published = linesByTable(tables, ({ definition }) => definition.columns.flatMap(publicLines));
+  const published = linesByTable(tables, ({ definition }) => publicLines(definition));
   const exempt: string[] = [];
   if (tables.some(({ definition }) => isWithoutPeople(definition))) exempt.push('the tables without people');
   if (tables.some(({ definition }) => hasEnum(definition))) exempt.push('enums');

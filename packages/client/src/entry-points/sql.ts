@@ -78,7 +78,8 @@ export {
   useOfRows,
   type ReviewedRequest,
 } from '../permissions/whole-plan.ts';
-export { boundLines, CLIPPED_COLUMN, showsClipped } from '../sql/output/bounds.ts';
+export { boundLines, CLIPPED_COLUMN, withLeadingClipped } from '../sql/output/bounds.ts';
+export { showsClipped } from '@scs/statistics/answer';
 export { FORMATS, printAnswer } from '../printing/print-answer.ts';
 export { maxStarterEpsilon } from '../submit/starter-epsilon.ts';
 export { accuracyOf, askOptions, boundsOption, option, percentOption, todayOption, whole } from '../text-options.ts';

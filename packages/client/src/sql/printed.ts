@@ -10,7 +10,7 @@ import { distinctNotes, isNoteCode, noteOf, textsOf, type Note } from '@scs/prot
 import { extendedNumber, presentationJson, storedNote } from '@scs/planner/formats';
 import { ScsError } from '../errors.ts';
 import { NoteKind } from '../task/carried-notes.ts';
-import { unmeasuredNotes } from './output/clipping-notes.ts';
+import { uncheckedNotes, unmeasuredNotes } from './output/clipping-notes.ts';
 import type { PrintableAnswer } from './output/printable-answer.ts';
 
 /** JSON writes NaN as null, which prints as an open end. */
@@ -101,9 +101,9 @@ export const asPrinted = <Answer extends PrintableAnswer>(answer: Answer, printe
   const tables = answer.tables.map((table, i) => {
     const saved = printed[i] ?? current[i]!;
     const { rows, suppressed } = saved;
-    // A column's mark is not saved, so one that the saving release lacked needs its reason.
+    // A column's mark is not saved, so one that the saving release lacked needs its reason. So does an unchecked interval.
     const notes = notesIn(saved);
-    const reasons = distinctNotes(unmeasuredNotes(table.result), notes);
+    const reasons = distinctNotes([...unmeasuredNotes(table.result), ...uncheckedNotes(table.result)], notes);
     return { ...table, notes: [...reasons, ...notes], result: { ...table.result, rows, suppressed } };
   });
   return { ...answer, tables, warnings: [...answer.warnings, KEPT] };

@@ -18,6 +18,7 @@ import {
 import {
   columnNameOf,
   entriesOf,
+  heaviestOf,
   integerOf,
   itemsOf,
   LineFault,
@@ -94,6 +95,7 @@ const columnOptions = (settings: Settings, rule: DerivationRule): object => {
     ...optional(settings, 'period', (period) => wordOf(period, 'period', columnPeriods)),
     ...(flagOf(settings, 'key') && { key: true }),
     ...(flagOf(settings, 'long') && { long: true }),
+    ...optional(settings, 'heaviest', heaviestOf),
     ...optional(settings, 'measure', measureOf),
     ...optional(settings, 'unit', (unit) => textOf(unit, 'unit: mg/dl')),
   };

@@ -2,6 +2,7 @@
  * Reads YAML without its guesses. Each scalar keeps the text that was typed, so `no`, `01` and
  * `2020-01-01` are not turned into anything else.
  */
+import { Heaviest } from '@scs/protocol/catalogue';
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseAllDocuments } from 'yaml';
 import type * as z from 'zod';
 import { nearestName } from '@scs/protocol/core';
@@ -128,6 +129,13 @@ export const integerOf = (item: Item, example: string): number => {
   if (item.kind !== 'text' || !SAFE_INTEGER.test(item.text))
     throw new LineFault(item, `write a whole number here, as in ${example}`);
   return Number(item.text);
+};
+/** Reads `heaviest: 8%` as 8. */
+export const heaviestOf = (item: Item): number => {
+  const percent = item.kind === 'text' ? Number(/^(\d+) ?%$/.exec(item.text)?.[1]) : NaN;
+  if (!Heaviest.safeParse(percent).success)
+    throw new LineFault(item, `write a whole percentage from ${Heaviest.minValue} to 100 here, as in heaviest: 8%`);
+  return percent;
 };
 export const wordOf = <Word extends string>(item: Item, key: string, words: readonly Word[]): Word => {
   const word = words.find((one) => item.kind === 'text' && one === item.text);

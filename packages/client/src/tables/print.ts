@@ -106,6 +106,7 @@ const columnLine = (column: ColumnDefinition): string => {
   const period = [...PERIOD_DAYS].find(([, days]) => days === minimumDays)?.[0];
   return line(name, [
     ...ruleEntries(derivation),
+    ['heaviest', column.heaviest && `${column.heaviest}%`],
     ['from', derivation.from === name ? undefined : derivation.from],
     ['finest', period ?? minimumDays ?? minimumBuckets],
     ['groupable', groupable],
@@ -162,6 +163,7 @@ const settingLines = (table: TableDefinition): string[] => {
     textEntry('description', table.description),
     ['rows', table.rows],
     ['maxRows', table.maxRows],
+    ['heaviest', table.heaviest && `${table.heaviest}%`],
     ['subject', through ? map([['through', keyText(through)]]) : subject],
     ['unshared', table.unshared && list(table.unshared)],
     ['key', key && keyText(namesInFile(key, table))],

@@ -153,12 +153,15 @@ const readType: Reader = (item, settings, from) => {
   switch (type) {
     case 'integer':
       return settings.has('range')
-        ? { rule: { kind: 'number', from, ...optional(settings, 'range', rangeOf) }, keys: ['range', 'unit', 'key'] }
-        : { rule: { kind: 'aggregate', from, unit: 'number' }, keys: ['range', 'unit', 'measure', 'key'] };
+        ? {
+            rule: { kind: 'number', from, ...optional(settings, 'range', rangeOf) },
+            keys: ['range', 'heaviest', 'unit', 'key'],
+          }
+        : { rule: { kind: 'aggregate', from, unit: 'number' }, keys: ['range', 'heaviest', 'unit', 'measure', 'key'] };
     case 'decimal':
       return {
         rule: { kind: 'number', from, places: placesOf(settings, item), ...optional(settings, 'range', rangeOf) },
-        keys: ['places', 'range', 'unit'],
+        keys: ['places', 'range', 'heaviest', 'unit'],
       };
     case 'boolean':
       return { rule: { kind: 'nullableBoolean', from }, keys: ['groupable'] };

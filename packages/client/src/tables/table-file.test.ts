@@ -123,9 +123,11 @@ describe('a table file', () => {
     expect([STUDY, 'kind: catalogue'].map(isTableFile)).toEqual([true, false]);
   });
 
-  test("the demo's file keeps the semantic version that release 4 gave it", () => {
+  test("the demo's file keeps the semantic version that release 4 gave it, but for heaviest", () => {
     const text = readFileSync(new URL('../../../../examples/demo/catalogue.yaml', import.meta.url), 'utf8');
-    expect(semanticVersion(read(text))).toBe('6936646a83277ca58c457010a45e03553244e431bb23ff626773f08cd161ca5f');
+    expect(semanticVersion(read(text.replaceAll(/^ *heaviest:.*\n/gm, '')))).toBe(
+      '6936646a83277ca58c457010a45e03553244e431bb23ff626773f08cd161ca5f',
+    );
   });
 
   test('tables that joins connects go together, whichever of them names the other', () => {

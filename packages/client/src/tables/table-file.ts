@@ -12,6 +12,7 @@ import { ScsError } from '../errors.ts';
 import { descriptionOf, readColumn, readField } from './columns.ts';
 import {
   entriesOf,
+  heaviestOf,
   integerOf,
   LineFault,
   nameOf,
@@ -31,6 +32,7 @@ const KEYS = [
   'description',
   'rows',
   'maxRows',
+  'heaviest',
   'subject',
   'unshared',
   'key',
@@ -112,10 +114,9 @@ class PartReader {
   }
 
   /** Checks a setting against its schema, and returns it as an object to spread. */
-  setting<Key extends 'description' | 'maxRows' | 'unshared' | 'key' | 'joins' | 'overlapBound' | 'parent'>(
-    key: Key,
-    read: (item: Item) => unknown,
-  ): Partial<Record<Key, unknown>> | undefined {
+  setting<
+    Key extends 'description' | 'maxRows' | 'heaviest' | 'unshared' | 'key' | 'joins' | 'overlapBound' | 'parent',
+  >(key: Key, read: (item: Item) => unknown): Partial<Record<Key, unknown>> | undefined {
     const { entries } = this.document;
     const readChecked = (item: Item): unknown => within(TableDefinition.shape[key], read(item), item);
     return this.part(key, entries.get(key) ?? this.document, () => optional(entries, key, readChecked));
@@ -153,6 +154,7 @@ const readRowIdentity = (reader: PartReader): object => {
 const readSettings = (reader: PartReader): object => ({
   ...readRowIdentity(reader),
   ...reader.setting('maxRows', (item) => integerOf(item, 'maxRows: 20')),
+  ...reader.setting('heaviest', heaviestOf),
   ...reader.setting('unshared', (item) => namesOf(item, 'unshared: [email]')),
   ...reader.setting('description', descriptionOf),
   ...reader.setting('joins', (item) => namesOf(item, 'joins: [study.patient]')),

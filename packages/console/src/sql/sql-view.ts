@@ -19,6 +19,7 @@ import {
   needsEarlierTasks,
   percentOfEpoch,
   showsClipped,
+  withLeadingClipped,
   sqlTypeOf,
   tableCsv,
   taskNotes,
@@ -201,10 +202,11 @@ const answerTableView = (
   unitOf: UnitReader,
   tool: Tool,
 ): AnswerTable => {
-  const result = withClippedColumns(table.result);
+  const led = withLeadingClipped(table.result);
+  const result = withClippedColumns(led);
   const intervalNotes = noIntervalNotes(result);
   const boundNotes = boundLines(table.result).map((text) => noteOf('stated-bounds', text));
-  const hasClippedColumns = result.columns.length > table.result.columns.length;
+  const hasClippedColumns = result.columns.length > led.columns.length;
   const clippedNotes = hasClippedColumns ? [noteOf('stated-bounds', CLIPPED_COLUMN)] : [];
   const briefNotes = [...intervalNotes, ...briefNotesOf(table, tool), ...clippedNotes];
   const allNotes = [...intervalNotes, ...table.notes, ...boundNotes, ...clippedNotes];

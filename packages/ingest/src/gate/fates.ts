@@ -61,6 +61,8 @@ export const FATES: Readonly<Record<ImportWarningCode, Fate>> = {
   'deletes-nothing': 'inform',
   'several-rows': 'inform',
   'beyond-max-rows': 'inform',
+  // A refusal would let one person's row decide whether a whole file counts.
+  'beyond-heaviest': 'inform',
   'row-security': 'inform',
 };
 

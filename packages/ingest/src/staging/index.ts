@@ -55,6 +55,7 @@ export { exportNotes, withExportNotes } from './rows/export-notes.ts';
 export { partialKeyNotes } from './rows/merged-people.ts';
 export { MIN_PAIRS, nameFormNotes } from './rows/name-forms.ts';
 export { COMPARED_NAMES, mayHaveCrowd, stagedCrowdNotes } from './rows/placeholders.ts';
+export { heaviestNotes, roundHeaviest, weighedIn, weightsIn, type Weighed, type Weight } from './rows/heaviest.ts';
 export { isTooLongSql } from './rows/long-texts.ts';
 export { rowLimitNotes } from './rows/row-limit.ts';
 export { secondRowIn } from './rows/second-row.ts';

@@ -6,7 +6,14 @@
  * "In a join" means a join across Vaults. There, each Vault's slices send partial aggregates to a
  * joiner, which matches people by an identifier.
  */
-import type { Aggregate, Expression, JoinerRelation, Relation, Table } from '@scs/protocol/sql';
+import {
+  isNumber,
+  type Aggregate,
+  type Expression,
+  type JoinerRelation,
+  type Relation,
+  type Table,
+} from '@scs/protocol/sql';
 import { assuming, valuesOf, type Facts } from './facts.ts';
 import { anyOf, listOf, ofColumn, pointsOf, within, type ValueSet } from './value-set.ts';
 import { and, call, column, columnsIn, constant, isTrue, keyOf, or, TRUE, withOrigin, type Value } from './value.ts';
@@ -93,6 +100,8 @@ export interface PersonRelation extends RelationTree {
   readonly key?: readonly string[] | undefined;
   /** Set for a scan: the most rows of a subject that its table declares. */
   readonly maxRows?: number | undefined;
+  /** Set for a scan: the `heaviest` of its rows and of each stored amount. It is infinite if none is declared. */
+  readonly heaviest?: { readonly rows: number; readonly columns: ReadonlyMap<string, number> };
   /** Set for a scan: the digits after the point of each decimal column. */
   readonly places?: ReadonlyMap<string, number | undefined>;
   /** The number of operators on the longest way to a scan. New columns are named after it. */
@@ -139,7 +148,17 @@ const uniqueBySubject = (use: TableUse | undefined): string[] | undefined => {
   return use.hasSubject ? [SUBJECT] : undefined;
 };
 
-export const scan = ({ name: table, columns, onePerSubject, maxRows, key }: Table, use?: TableUse): PersonRelation => {
+/** A linked column is of a table without people, which can declare nothing of them. */
+const heaviestOf = ({ columns, onePerSubject, heaviest = Infinity }: Table) => {
+  const amounts = columns.filter(({ type, values, linked }) => isNumber(type) && !values && !linked);
+  return {
+    rows: onePerSubject ? 1 : heaviest,
+    columns: new Map(amounts.map(({ name, attribute }) => [name, attribute.heaviest ?? Infinity])),
+  };
+};
+
+export const scan = (scanned: Table, use?: TableUse): PersonRelation => {
+  const { name: table, columns, onePerSubject, maxRows, key } = scanned;
   const sets = columns.map((one): [name: string, set: ValueSet] => [one.name, ofColumn(one)]);
   if (use) sets.push([VAULT, use.vaults ? listOf('text', use.vaults, false) : anyOf('text', false)]);
   if (use?.hasSubject) sets.push([SUBJECT, anyOf('key', false)]);
@@ -153,6 +172,7 @@ export const scan = ({ name: table, columns, onePerSubject, maxRows, key }: Tabl
     uniqueBy: onePerSubject ? uniqueBySubject(use) : undefined,
     key: isKeyMerged ? undefined : key?.filter((name) => name !== 'subject'),
     maxRows: onePerSubject ? 1 : maxRows,
+    heaviest: heaviestOf(scanned),
     places: new Map(columns.map(({ name, places }) => [name, places])),
     depth: 0,
     use,

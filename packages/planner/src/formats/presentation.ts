@@ -18,7 +18,7 @@ import { KeyDependency } from './key-dependencies.ts';
 import { LookalikeDesign } from './model-file.ts';
 
 /** The newest format. `formatOf` shows the field that calls for each format. */
-export const PRESENTATION_FORMAT = 6;
+export const PRESENTATION_FORMAT = 7;
 export const MAX_SEALED_LENGTH = 64 * 1024;
 
 const index = z.int().min(0);
@@ -82,6 +82,8 @@ export const PresentedSum = z.strictObject({
   declared: z
     .strictObject({ norm: z.number().positive(), rows: index, tables: index, mayBeShared: z.literal(true).optional() })
     .optional(),
+  /** Set if the tables declare that the heaviest 1 % of people hold at most this percentage of it (format 7). */
+  heaviest: z.number().positive().optional(),
   /** One person can move the sum by this many bounds. It is above 1 only in a join. */
   sensitivity: z.number(),
   /** Set for a sample's sum of squares. Its bound is the squared bound of the sum at this index. */
@@ -223,6 +225,8 @@ export const countsValues = ({ blocks }: Pick<PresentedStatement, 'blocks'>): bo
 
 /** The oldest format that holds it, so that as many releases as possible can open the result. */
 export const formatOf = ({ statements }: Presentation): number => {
+  const sums = statements.flatMap(({ aggregates }) => aggregates).flatMap((aggregate) => aggregate.sums);
+  if (sums.some(({ heaviest }) => heaviest)) return 7;
   if (statements.some((one) => one.showsFaintCells)) return 6;
   // Format 4 is only read. Release 8 would open it, and misread what later plans add up.
   if (statements.some((one) => one.statesBounds)) return 5;

@@ -31,6 +31,7 @@ import { Refusal } from '../refusal.ts';
 import { fingerprint, type PublicQuery, type Scope } from '../bind/scope.ts';
 import { describedCuts } from '../algebra/cuts.ts';
 import { withDeclaredLimits } from './declared-limits.ts';
+import { withHeaviest } from './heaviest.ts';
 import { dependenciesOf, type Dependencies } from './dependent-keys.ts';
 import { MAX_HISTOGRAM_VALUES } from './percentile-grid.ts';
 import { pooledCells } from './pooled-ends.ts';
@@ -74,7 +75,7 @@ const groupingOf = (
     relation: scope.relation,
     dimensions,
     keys,
-    sums: withDeclaredLimits(bounded, scope.relation),
+    sums: withDeclaredLimits(bounded, scope.relation).map((sum) => withHeaviest(sum, scope.relation)),
     location: locationOf(at),
   };
   checkLongTexts(grouping, scope);

@@ -19,10 +19,14 @@ export const LISTS = {
 };
 const WITH_UNKNOWN = new Set(['age_band', 'income_band', 'household_size']);
 
+/** The `heaviest` of the purchases' rows and amounts. */
+type Heaviest = Readonly<Record<'rows' | 'spend' | 'quantity', number>>;
+
 export const aSqlCatalogue = ({
   minimumDays = 7,
   lists = LISTS,
-}: { minimumDays?: number; lists?: Readonly<Record<string, string[]>> } = {}): Catalogue => {
+  heaviest,
+}: { minimumDays?: number; lists?: Readonly<Record<string, string[]>>; heaviest?: Heaviest } = {}): Catalogue => {
   const attribute = (
     name: string,
     derivation: QueryAttribute['derivation'],
@@ -55,12 +59,17 @@ export const aSqlCatalogue = ({
     attribute(
       'quantity',
       { kind: 'aggregate', from: 'raw.quantity', unit: 'number' },
-      { groupable: false, measure: { low: 0, high: 1000 } },
+      { groupable: false, measure: { low: 0, high: 1000 }, ...(heaviest && { heaviest: heaviest.quantity }) },
     ),
     attribute(
       'spend',
       { kind: 'aggregate', from: 'raw.spend', unit: 'number' },
-      { groupable: false, unit: 'cents', measure: { low: 0, high: 20_000 } },
+      {
+        groupable: false,
+        unit: 'cents',
+        measure: { low: 0, high: 20_000 },
+        ...(heaviest && { heaviest: heaviest.spend }),
+      },
     ),
     attribute(
       'channel',
@@ -71,7 +80,13 @@ export const aSqlCatalogue = ({
   return {
     domains: [
       { name: 'global', overlapBound: 1000, description: 'Root of all domains.' },
-      { name: 'retail.purchase', parent: 'global', overlapBound: 3, description: 'Purchases of households.' },
+      {
+        name: 'retail.purchase',
+        parent: 'global',
+        overlapBound: 3,
+        ...(heaviest && { heaviest: heaviest.rows }),
+        description: 'Purchases of households.',
+      },
       { name: 'retail.campaign', parent: 'global', overlapBound: 3, description: 'Campaigns sent to households.' },
     ],
     canonicalAttributes: queryAttributes.map(({ domain, derivation }) => ({

@@ -293,10 +293,14 @@ const estimatedResult = (
   return { result, evaluation, estimated, mayHaveLoss };
 };
 
+/** Gives a result's rows as they are shown. */
+type FinalRows = (result: EstimatedResult) => StatementResult['rows'];
+
 /** For each shown row, the same row over the clipped sums, if the statement gives it there too. */
 const clippedRows = (
   evaluation: Evaluation,
   answers: readonly DerivableAnswer[],
+  finalRows: FinalRows,
 ): (readonly ResultValue[] | undefined)[] => {
   const { statement, columns, shown, postgres } = evaluation;
   const asClipped = {
@@ -306,9 +310,8 @@ const clippedRows = (
   try {
     // Tables under different bounds have different totals, so none is reconciled.
     const clipped = estimatedResult(asClipped, [], postgres);
-    const byName = new Map(
-      rowNames(clipped.evaluation.shown, columns).map((name, i) => [name, clipped.result.rows[i]]),
-    );
+    const rows = finalRows(clipped);
+    const byName = new Map(rowNames(clipped.evaluation.shown, columns).map((name, i) => [name, rows[i]]));
     return rowNames(shown, columns).map((name) => byName.get(name));
   } catch (error) {
     // Other numbers can make the statement fail, as by a negative root. The answer still stands.
@@ -318,12 +321,15 @@ const clippedRows = (
 };
 
 const rowsWithClipped = (
-  { result, evaluation, mayHaveLoss }: EstimatedResult,
+  estimated: EstimatedResult,
   own: StatementAnswers,
+  finalRows: FinalRows,
 ): StatementResult['rows'] => {
-  if (!result.columns.some(({ bounds }) => bounds)) return result.rows;
-  const clipped = mayHaveLoss ? clippedRows(evaluation, own.answers) : result.rows;
-  return result.rows.map((row, at) =>
+  const { result, evaluation, mayHaveLoss } = estimated;
+  const rows = finalRows(estimated);
+  if (!result.columns.some(({ bounds }) => bounds)) return rows;
+  const clipped = mayHaveLoss ? clippedRows(evaluation, own.answers, finalRows) : rows;
+  return rows.map((row, at) =>
     row.map((value, i) => {
       const clippedValue = clipped[at]?.[i];
       if (!result.columns[i]!.bounds || !value.interval || !clippedValue?.interval) return value;
@@ -338,11 +344,10 @@ const finalResult = (
   postgres: Postgres,
 ): StatementResult => {
   const unshrunk = estimatedResult(own, report, postgres);
-  const { result, evaluation, estimated } = unshrunk;
-  const rows = rowsWithClipped(unshrunk, own);
-  if (!isRefinable(own)) return { ...result, rows };
   const aggregates = [own, ...report].flatMap(({ statement }) => statement.aggregates);
-  return { ...result, rows: shrunkRows(rows, evaluation, estimated, aggregates) };
+  const finalRows: FinalRows = ({ result: { rows }, evaluation, estimated }) =>
+    isRefinable(own) ? shrunkRows(rows, evaluation, estimated, aggregates) : rows;
+  return { ...unshrunk.result, rows: rowsWithClipped(unshrunk, own, finalRows) };
 };
 
 /**

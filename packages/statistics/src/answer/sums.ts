@@ -78,7 +78,9 @@ export interface EstimatedSum extends TrueSum {
   readonly part?: PartCentring & { readonly centred: TrueSum };
   /** One plausible loss for each simulated run. Set if people were clipped, or may have been. */
   readonly losses?: readonly Loss[];
-  /** Whether the interval is notably wider for people whom noise may hide. */
+  /** Whether a declaration backs the interval's allowance for people whom noise may hide. */
+  readonly allowance?: 'checked' | 'unchecked';
+  /** Whether the interval is notably wider for outliers, by a model of them. */
   readonly mayHideOutliers?: boolean;
   /** Gives the bias of a cell that is not suppressed. Set if some cells lost clearly more. */
   readonly bias?: ((cell: number) => Bias) | undefined;

@@ -7,6 +7,7 @@ export {
   visibleBins,
   type NormHistogram,
 } from '../answer/clipping/histogram.ts';
+export { leadsWithClipped, showsClipped } from '../answer/clipping/leading.ts';
 export { clippedCountGap, lossesWithMinority, roughLosses, type Loss } from '../answer/clipping/loss.ts';
 export { clipsWithinLimit, plainSum } from '../answer/clipping/plain-sum.ts';
 export type { AddedBack } from '../answer/clipping/report.ts';

@@ -24,6 +24,7 @@ import {
   withFurtherCauses,
 } from '@scs/ingest';
 import {
+  heaviestNotes,
   nameFormNotes,
   recordsSql,
   repeatedKeys,
@@ -109,7 +110,7 @@ const keptRecords = async ({ sql }: Scratch, staged: StagedFile, mapping: Mappin
 const stageRows = async (
   { sql }: Scratch,
   table: FileTable,
-  { domain, mapping, isNoted }: MappedFile,
+  { domain, mapping, isNoted }: Pick<MappedFile, 'domain' | 'mapping' | 'isNoted'>,
   catalogue: Catalogue,
 ): Promise<{ staged: StagedFile; losses: Losses }> => {
   const rules = stagingRules(catalogue, domain, { ...mapping, producer: NO_PRODUCER });
@@ -163,6 +164,25 @@ const writeRecords = async (
   return { ...written, rows };
 };
 
+/** Writes the rows that can be read, without the checks that would refuse the file. Throws ImportError. */
+export const uncheckedRecords = async (
+  scratch: Scratch,
+  table: FileTable,
+  { domain, mapping }: Pick<MappedFile, 'domain' | 'mapping'>,
+  catalogue: Catalogue,
+  write: Importing['write'],
+): Promise<WrittenRecords> => {
+  const lenient = { ...mapping, unmatched: 'skip' } as const;
+  const { staged } = await stageRows(scratch, table, { domain, mapping: lenient, isNoted: true }, catalogue);
+  try {
+    const records = await keptRecords(scratch, staged, lenient);
+    const select = `SELECT subject, ${attributesSql(catalogue, domain, staged)} FROM ${records}`;
+    return await withFormatErrors(table, () => write(scratch, select));
+  } finally {
+    await unstage(scratch.sql);
+  }
+};
+
 const stageAndWrite = async (
   scratch: Scratch,
   table: FileTable,
@@ -184,9 +204,11 @@ const stageAndWrite = async (
     if (refusal) throw refusal;
     const written = await writeRecords(scratch, staged, mapped, importing);
     const passed = passGate(notes, mapping);
-    const limitNotes = await rowLimitNotes(sql, catalogue, domain, `read_parquet(${quoteLiteral(written.path)})`);
+    const stored = `read_parquet(${quoteLiteral(written.path)})`;
+    const limitNotes = await rowLimitNotes(sql, catalogue, domain, stored);
+    const heavyNotes = await heaviestNotes(sql, catalogue, domain, `(FROM ${stored} WHERE subject IS NOT NULL)`);
     await unstage(sql);
-    return { ...written, notes: [...passed, ...limitNotes] };
+    return { ...written, notes: [...passed, ...limitNotes, ...heavyNotes] };
   } catch (cause) {
     throw withFurtherCauses(cause, notes, mapping);
   }

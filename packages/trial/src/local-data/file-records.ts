@@ -24,6 +24,7 @@ import { Mentions } from '../names/mentions.ts';
 import { Scratch } from '../files/scratch.ts';
 import type { ReadOptions } from '../files/settings.ts';
 import { withNotes } from '../files/sites.ts';
+import { withHeaviest } from './heaviest.ts';
 import { importVault, type ImportedVault, type ReadFile } from './import-vault.ts';
 import { otherHeadingsOf } from './other-headings.ts';
 import { identifierSides, otherRulesNotes } from './other-rules.ts';
@@ -177,7 +178,9 @@ export const recordsFor = async (mentions: Mentions, options: FileOptions): Prom
   const declared = options.catalogue && (await declaredMatchRates(scratch.sql, options.catalogue, stored));
   for (const site of data.sites.values()) site.closeWhenIdle?.();
   const catalogue = withTrueRows(loaded.catalogue, files);
-  const described = options.catalogue ? catalogue : await withUnshared(scratch.sql, catalogue, stored);
+  const described = options.catalogue
+    ? catalogue
+    : await withHeaviest(scratch.sql, await withUnshared(scratch.sql, catalogue, stored), stored);
   const open = closing.move();
   return {
     ...accountOf(data, loaded, !options.catalogue),

@@ -8,6 +8,7 @@ import { withNotes } from '../files/sites.ts';
 import { inferDatabase, type DatabaseOptions, type InferredDatabase } from '../links/index.ts';
 import { withSubjectOfTable } from '../links/person.ts';
 import { inferTables, type InferenceOptions, type InferredTable } from '../infer/index.ts';
+import { withProposedHeaviest } from './heaviest.ts';
 
 /** Returns one table, or none without files. Throws ScsError. */
 export const inferFromFiles = async (
@@ -21,8 +22,12 @@ export const inferFromFiles = async (
   const noted = [];
   for (const file of files) noted.push(await withOwnExportNotes(scratch, file, options));
   const notes = await fileNotes(scratch, noted);
-  const tables = await inferTables(scratch.sql, [{ name, files }], options);
-  return tables.map((table) => ({ ...table, notes: [...notes, ...table.notes] }));
+  const inferred = await inferTables(scratch.sql, [{ name, files }], options);
+  const tables = await withProposedHeaviest(
+    scratch,
+    inferred.map((table) => ({ ...table, files })),
+  );
+  return tables.map(({ files: _closed, ...table }) => ({ ...table, notes: [...notes, ...table.notes] }));
 };
 
 /**
@@ -36,9 +41,14 @@ export const inferFromFolders = async (
   using scratch = await Scratch.open(options.signal);
   const opened = await openData(scratch, folders, options);
   const { files, subject } = withSubjectOfTable(opened.files, options.subject);
-  const { tables, notes, rates } = await inferDatabase(scratch, byTable(files), { ...options, subject }).catch(
-    (cause: unknown) => Promise.reject(withNotes(cause, opened.notes)),
+  const {
+    tables: inferred,
+    notes,
+    rates,
+  } = await inferDatabase(scratch, byTable(files), { ...options, subject }).catch((cause: unknown) =>
+    Promise.reject(withNotes(cause, opened.notes)),
   );
+  const tables = await withProposedHeaviest(scratch, inferred);
   const prefixed = (name: string): string => prefix + name;
   for (const { definition } of tables) {
     definition.name = prefixed(definition.name);

@@ -72,7 +72,7 @@ const resolveParent = (edit: TableEdit, requested: string | undefined, root: str
 };
 
 const setDomain = (edit: TableEdit, definition: TableDefinition): void => {
-  const { name, rows, maxRows, subject, unshared, key, links, joins, description = '' } = definition;
+  const { name, rows, maxRows, heaviest, subject, unshared, key, links, joins, description = '' } = definition;
   const root = rootOf([...edit.domains.values()]);
   const overlapBound = resolveOverlapBound(edit, definition.overlapBound);
   const parent = resolveParent(edit, definition.parent, root);
@@ -84,6 +84,7 @@ const setDomain = (edit: TableEdit, definition: TableDefinition): void => {
     overlapBound,
     ...(rows && { rows }),
     ...(maxRows && { maxRows }),
+    ...(heaviest && { heaviest }),
     ...(subject && { subject }),
     ...(unshared && { unshared }),
     ...(key && { key }),

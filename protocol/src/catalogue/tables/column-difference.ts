@@ -65,7 +65,7 @@ export const changesOfColumn = (column: QueryAttribute, old: QueryAttribute): st
   if (rangeOf(rule) !== rangeOf(oldRule))
     changes.push(`range: ${rangeOf(oldRule) ?? 'none'} -> ${rangeOf(rule) ?? 'none'}`);
   if (finestOf(column) !== finestOf(old)) changes.push(`finest: ${finestOf(old)} -> ${finestOf(column)}`);
-  for (const key of DECLARED_KEYS)
+  for (const key of [...DECLARED_KEYS, 'heaviest'] as const)
     if (column[key] !== old[key]) changes.push(`${key}: ${old[key] ?? 'none'} -> ${column[key] ?? 'none'}`);
   if (column.period !== old.period) changes.push(`period: ${old.period ?? 'day'} -> ${column.period ?? 'day'}`);
 

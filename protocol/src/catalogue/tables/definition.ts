@@ -26,6 +26,7 @@ export const ColumnDefinition = QueryAttribute.pick({ name: true, derivation: tr
     period: QueryAttribute.shape.period,
     key: QueryAttribute.shape.key,
     long: QueryAttribute.shape.long,
+    heaviest: QueryAttribute.shape.heaviest,
     description: description.exactOptional(),
   },
 );

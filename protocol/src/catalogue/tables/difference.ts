@@ -13,6 +13,7 @@ function* rowStatements(catalogue: Catalogue, domain: Domain): Generator<string>
   if (domain.rows === 'one-per-subject') yield 'has one row for each subject';
   if (domain.rows === 'without-people') yield 'has no people, so a Vault that offers it discloses its columns';
   if (domain.maxRows) yield `counts at most ${domain.maxRows} rows of each subject`;
+  if (domain.heaviest) yield `has at most ${domain.heaviest}% of its rows with its heaviest 1% of people`;
   if (domain.subject) yield `names its person in ${domain.subject}`;
   for (const name of domain.unshared ?? []) yield `has no two subjects with the same ${name}`;
   if (domain.key) yield `has the key ${domain.key.join(', ')}`;

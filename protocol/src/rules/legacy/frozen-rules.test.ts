@@ -2,14 +2,16 @@
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import type { TableDefinition } from '../../catalogue/tables/definition.ts';
 import { parseSym } from '../../core/amounts.ts';
+import { Genesis } from '../../governance/genesis.ts';
 import { aGenesis } from '../../testing/genesis.ts';
-import { accept, aProposal, closeEpoch } from '../../testing/governance/proposals.ts';
+import { accept, aProposal, aVote, closeEpoch } from '../../testing/governance/proposals.ts';
 import { announceVersion, stepUp } from '../../testing/governance/version-change.ts';
 import { aCatalogueOfItems, aRecommendationTask, aWorldForTraining, roundCommand } from '../../testing/rounds.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
-import { simulateProposal } from '../apply.ts';
+import { apply, simulateProposal } from '../apply.ts';
 
 const STEP_UP = { kind: 'protocol', version: 11 } as const;
 const FROZEN_VERSIONS = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
@@ -79,6 +81,36 @@ test.each(FROZEN_VERSIONS.filter((version) => version >= 3))(
     expectPaidOnce(world, [first, second]);
   },
 );
+
+const AMOUNT = { name: 'amount', derivation: { kind: 'number', from: 'amount' } } as const;
+
+test.each<[string, Partial<TableDefinition>]>([
+  ['heaviest', { heaviest: 8 }],
+  ['heaviest', { columns: [{ ...AMOUNT, heaviest: 8 }] }],
+  ['identifier: hash', { identifiers: [{ name: 'token', form: { kind: 'hash' } }] }],
+])('X4: a table with %s waits for version 11, since release 10 could not decode its block', (setting, more) => {
+  const world = World.ready(aGenesis({ protocolVersion: 10 }));
+  const table = { name: 'sale', columns: [AMOUNT], ...more };
+  const proposal = aProposal({ kind: 'catalogue', changes: [{ kind: 'setTable', table }] });
+  const outcomes = () => {
+    const { state, genesis, genesisDigest, time, height } = world;
+    const ctx = { genesis, genesisDigest, time, height };
+    return [apply(state, aVote(world, proposal, 0), ctx), simulateProposal(state, proposal, ctx)];
+  };
+  const refusal = expect.stringContaining(`${setting} comes with version 11`);
+  expect(outcomes()).toMatchObject([{ fault: { code: 'ProtocolVersionOld', message: refusal } }, refusal]);
+  stepUp(world);
+  expect(outcomes()).toMatchObject([{ ok: true }, expect.arrayContaining([expect.stringContaining('adds the table')])]);
+});
+
+test.each([
+  [10, false],
+  [11, true],
+])('X4: a genesis of version %i takes heaviest: %s', (protocolVersion, isValid) => {
+  const { catalogue, ...genesis } = aGenesis({ protocolVersion });
+  const domains = catalogue.domains.map((domain) => ({ ...domain, heaviest: 8 }));
+  expect(Genesis.safeParse({ ...genesis, catalogue: { ...catalogue, domains } }).success).toBe(isValid);
+});
 
 test('X4: a master that goes back to release 10 after the vote puts the step off', () => {
   const world = World.ready(aGenesis({ protocolVersion: 10 }));

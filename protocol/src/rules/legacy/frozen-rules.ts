@@ -5,24 +5,49 @@
  */
 // The plugin unpacks a package only at its first use, and knows packages by name.
 import { load, type Release10, type Terms } from '@scs/protocol/release-10-rules';
+import type { CatalogueChange } from '../../catalogue/catalogue-change.ts';
+import { laterSettingInChanges } from '../../catalogue/later-settings.ts';
 import { LAST_FROZEN_PROTOCOL } from '../../core/protocol-version.ts';
+import type { Proposal } from '../../governance/proposal.ts';
+import type { Command } from '../../log/commands.ts';
 import { unflattenPlan } from '../../plan/legacy/flat-plan.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { State } from '../../log/state.ts';
+import { fault } from '../common/context.ts';
 import type { RuleSet } from '../common/rule-set.ts';
 
 let loaded: Release10 | undefined;
 const release10 = (): Release10 => (loaded ??= load());
 const frozen = ({ map }: State) => new (release10().State)(map);
 
+const changesOf = ({ change }: Proposal): readonly CatalogueChange[] =>
+  change.kind === 'catalogue' ? change.changes : [];
+
+const changesIn = (command: Command): readonly CatalogueChange[] => {
+  if (command.type === 'catalogue.change') return command.statement.changes;
+  return command.type === 'proposal.vote' ? changesOf(command.statement.proposal) : [];
+};
+
+/** A master that still runs release 10 could not decode a block with such a change. */
+const laterSettingText = (changes: readonly CatalogueChange[]): string | undefined => {
+  const setting = laterSettingInChanges(changes);
+  return (
+    setting &&
+    `${setting} comes with version ${LAST_FROZEN_PROTOCOL + 1} of the protocol: vote for that first, or leave it out`
+  );
+};
+
 /** A command that came with a later version than the state's has the fault `ProtocolVersionOld`. */
 export const frozenRules: RuleSet = {
   apply: (state, command, ctx) => {
+    const tooEarly = laterSettingText(changesIn(command));
+    if (tooEarly) return { ok: false, fault: fault('ProtocolVersionOld', tooEarly) };
     const applied = release10().apply(frozen(state), command, ctx);
     return applied.ok ? { ...applied, state: new State(applied.state.map) } : applied;
   },
   nextCommands: (state, now, genesis) => release10().nextCommands(frozen(state), now, genesis),
-  simulateProposal: (state, proposal, ctx) => release10().simulateProposal(frozen(state), proposal, ctx),
+  simulateProposal: (state, proposal, ctx) =>
+    laterSettingText(changesOf(proposal)) ?? release10().simulateProposal(frozen(state), proposal, ctx),
 };
 
 /** Version 4 took some plans that version 5 refuses. Every other version takes no more than the last. */

@@ -13,6 +13,7 @@ import { aClinicCatalogue } from '../../../../test/sql/coverage.ts';
 import { groupOf as joinedGroupOf, vaultsOf } from '../../../../test/sql/joins/people.ts';
 import { groupOf, seededRandom } from '../../../../test/sql/purchases.ts';
 import { installPythonPackages } from '../../python.ts';
+import { HOUSEHOLDS } from '../data.ts';
 
 export interface MeasuredTable {
   readonly name: string;
@@ -63,7 +64,10 @@ const departmentTable = async (db: DuckDBConnection, folder: string): Promise<Me
     join(folder, 'departments.parquet'),
     'SELECT subject, department::VARCHAR AS department, sum(spend)::BIGINT AS spend FROM retail.purchase GROUP BY ALL',
   );
-  const catalogue = aSqlCatalogue({ lists: { department: await knownValuesOf(db, 'department') } });
+  const catalogue = aSqlCatalogue({
+    lists: { department: await knownValuesOf(db, 'department') },
+    heaviest: HOUSEHOLDS,
+  });
   return {
     name: 'sales by department',
     sql: 'SELECT department, sum(spend) FROM retail.purchase GROUP BY 1',
@@ -91,7 +95,7 @@ export const demoTables = async (db: DuckDBConnection, folder: string, count: nu
     age_band: await knownValuesOf(db, 'age_band'),
     age_group: [...(await knownValuesOf(db, 'age_group')), 'unknown'],
   };
-  const catalogue = aSqlCatalogue({ lists });
+  const catalogue = aSqlCatalogue({ lists, heaviest: HOUSEHOLDS });
   const snapshotOf = (category: string): Promise<string> =>
     written(db, join(folder, `${lists.category.indexOf(category)}.parquet`), purchasesSql(category));
 
@@ -148,7 +152,7 @@ export const musicTables = async (db: DuckDBConnection, folder: string): Promise
        f[3]::BIGINT AS quantity, round(100 * f[4]::DOUBLE)::BIGINT AS spend
      FROM (SELECT regexp_split_to_array(trim(line), '\\s+') AS f FROM read_csv('${file}', header = true, columns = {line: 'VARCHAR'}))`,
   );
-  const catalogue = aSqlCatalogue({ lists: {} });
+  const catalogue = aSqlCatalogue({ lists: {}, heaviest: { rows: 15, spend: 20, quantity: 20 } });
   const from = "FROM retail.purchase WHERE purchase_day BETWEEN '1997-01-01' AND '1998-06-30'";
   return Object.entries({
     'sales by month': `SELECT ${MONTH}, sum(spend) ${from} GROUP BY 1`,

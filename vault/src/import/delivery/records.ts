@@ -9,6 +9,7 @@ import {
   damaged,
   deletedSql,
   namesPeople,
+  heaviestNotes,
   rowLimitNotes,
   stagedRowsSql,
   type ImportFile,
@@ -194,7 +195,9 @@ export const loadRecords = async (
   if (table && hasKeysOfErased) await checkKeysOfErased(step, table);
 
   const linkNotes = table ? await linkRecords(step, linking, table) : [];
-  const limitNotes = await rowLimitNotes(sql, catalogue, domain, `(FROM ${recordsTable(domain)} WHERE subject > 0)`);
+  const owned = `(FROM ${recordsTable(domain)} WHERE subject > 0)`;
+  const limitNotes = await rowLimitNotes(sql, catalogue, domain, owned);
+  const heavyNotes = await heaviestNotes(sql, catalogue, domain, owned);
   const computed = nameExpressionsOf(catalogue, domain, staged);
   await saveNameExpressions(sql, domain, computed);
   return {
@@ -209,6 +212,7 @@ export const loadRecords = async (
       ...formNotes,
       ...linkNotes,
       ...limitNotes,
+      ...heavyNotes,
     ],
     journaled: journalEntries(accounts, computed),
   };

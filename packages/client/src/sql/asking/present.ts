@@ -13,8 +13,20 @@ type PresentedAggregate = PresentedStatement['aggregates'][number];
 type PresentedColumn = PresentedStatement['columns'][number];
 
 const presentedSum = (sum: PrivateSum): PresentedAggregate['sums'][number] => {
-  const { label, unit, scale, maxNorm, rowLimit, declared, sensitivity, squaresOf, perRow } = sum;
-  return { label, unit, scale, maxNorm, rowLimit, declared, sensitivity, squaresOf, perRow, isGuessed: false };
+  const { label, unit, scale, maxNorm, rowLimit, declared, heaviest, sensitivity, squaresOf, perRow } = sum;
+  return {
+    label,
+    unit,
+    scale,
+    maxNorm,
+    rowLimit,
+    declared,
+    heaviest,
+    sensitivity,
+    squaresOf,
+    perRow,
+    isGuessed: false,
+  };
 };
 
 const presentedAggregate = (

@@ -1,8 +1,13 @@
 /** Names the bounds of clipped numbers in the user's terms, and warns where they may mislead. */
 import { ifSettable, mention, msg, noteOf, type Note } from '@scs/protocol/core';
 import { withoutFactor } from '@scs/planner/formats';
-import type { ResultColumn, ShownValue, StatedBound, StatementResult } from '@scs/statistics/answer';
-import { NOTABLE } from '@scs/statistics/tuning';
+import {
+  leadsWithClipped,
+  type ResultColumn,
+  type ResultValue,
+  type StatedBound,
+  type StatementResult,
+} from '@scs/statistics/answer';
 import { formatRoughly } from '@scs/statistics/numbers';
 import { peopleText } from './clipping-notes.ts';
 import { distinctNames } from './values.ts';
@@ -33,19 +38,49 @@ export const boundPhrase = ({ bounds = [] }: ResultColumn): string => {
   return phrases.join(', ');
 };
 
-const widthOf = ({ interval }: ShownValue): number => {
-  const { low = 0, high = 0 } = interval?.unbiased ?? interval ?? {};
-  return high - low;
+/** Such as "up to 200 dollars a person". A sum is named only where the column's own name leaves that open. */
+const upToPhrase = ({ bounds = [], unit }: ResultColumn): string => {
+  const clipping = bounds.filter(({ isLimit }) => !isLimit);
+  const amounts = clipping.map((one) => {
+    const isOwn = clipping.length === 1 && one.unit === unit && unit !== 'rows' && unit !== 'people';
+    return isOwn ? [formatRoughly(one.bound / one.divisor), unit ?? []].flat().join(' ') : amountText(one, one.bound);
+  });
+  return `up to ${listed(amounts)} a person`;
 };
 
+export interface ShownColumn extends ResultColumn {
+  /** Set if it has the clipped values of the next column. */
+  readonly isClipped?: true;
+}
+
 /**
- * Whether to show a column's clipped values beside its estimates, which add back what clipping
- * took. They are shown if their intervals are far narrower in at least half of the rows.
+ * For a reader: puts the clipped values before the estimates where they lead, under a name with their bound. Programs
+ * find a column by its name or its place, so their formats keep the estimates there.
  */
-export const showsClipped = ({ rows }: StatementResult, column: number): boolean => {
-  const values = rows.map((row) => row[column]!).filter(({ clipped }) => clipped);
-  const wider = values.filter((value) => widthOf(value) > NOTABLE.wider * widthOf(value.clipped!));
-  return wider.length > 0 && 2 * wider.length >= values.length;
+export const withLeadingClipped = (result: StatementResult): StatementResult & { columns: readonly ShownColumn[] } => {
+  const leads = result.columns.map((_, i) => leadsWithClipped(result, i));
+  const columns = result.columns.flatMap((column, i): ShownColumn[] => {
+    if (!leads[i]) return [column];
+    const { bounds: _bounds, ...clipped } = column;
+    return [{ ...clipped, name: `${column.name}, ${upToPhrase(column)}`, noiseOnly: false, isClipped: true }, column];
+  });
+  const rows = result.rows.map((row) =>
+    row.flatMap((value, i): ResultValue[] => {
+      if (!leads[i]) return [value];
+      const { clipped, ...estimate } = value;
+      if (!clipped) return [estimate.text === null ? estimate : { text: null, isWithheld: true }, estimate];
+      return [{ ...clipped, ...(clipped.interval?.unbiased && { mayBeBiased: true }) }, estimate];
+    }),
+  );
+  return { ...result, columns, rows };
+};
+
+/** Warns of the estimates that are of less use than their clipped values. */
+export const leadingNotes = (result: StatementResult): Note[] => {
+  const columns = distinctNames(result.columns).filter((_, i) => leadsWithClipped(result, i));
+  if (columns.length === 0) return [];
+  const text = `The interval of ${columns.join(', ')} is wide, because noise can hide a few people who add far more than the rest. The clipped value is precise, but counts each person only up to the bound.`;
+  return [noteOf('clipped-value-leads', text, { columns })];
 };
 
 export const CLIPPED_COLUMN =

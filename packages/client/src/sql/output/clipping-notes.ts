@@ -61,6 +61,18 @@ export const unmeasuredNotes = ({ columns }: StatementResult): Note[] => {
   return [withAdvice(note, fault, 'Ask for a group alone, with WHERE.')];
 };
 
+/** Warns of the sums whose intervals assume how heavy the people are whom noise hides. */
+export const uncheckedNotes = ({ scaling }: StatementResult): Note[] => {
+  const sums = scaling?.unchecked ?? [];
+  if (sums.length === 0) return [];
+  const fault = `The interval of ${sums.join(', ')} can miss: noise can hide a few very heavy people, and the table declares no heaviest that limits them here.`;
+  const remedy = 'The clipped value holds in any case.';
+  const text = `${fault} ${remedy} An owner gets the table's heaviest from table new. A condition that picks very unequal people needs a higher one.`;
+  return [
+    withAdvice(noteOf('heavy-people-unchecked', text, { columns: sums }), fault, "Have the table's owners declare it."),
+  ];
+};
+
 /** Estimates of people have one significant digit, or two from a hundred on. */
 const roughPeople = (people: number): string =>
   formatNumber(Number(Math.max(2, people).toPrecision(people < 100 ? 1 : 2)));

@@ -206,8 +206,8 @@ test('the JSON has the same numbers', () => {
 
 test('the terminal has the same numbers', () => {
   expect(answerLines(answer, NOW).slice(0, 4)).toEqual([
-    'ward  cost (EUR)  95 %                                             truth  typical error  coverage  typical width  clipped  95 %',
-    'eye        1,000  at least 900, may be biased (else 900 to 1,201)  1,020           61.5      94 %            290    950.0  ±5.0',
+    'ward  cost, up to 25 EUR a person  95 %  cost (EUR)  95 %                                             truth  typical error  coverage  typical width',
+    'eye                         950.0  ±5.0       1,000  at least 900, may be biased (else 900 to 1,201)  1,020           61.5      94 %            290',
     '',
     `- cost: ${BOUND}.`,
   ]);

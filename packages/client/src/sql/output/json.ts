@@ -7,6 +7,8 @@ import { ageSeconds, taskNotes } from './notes.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTask } from './printable-answer.ts';
 import { clippedFigures, distinctNames, figuresOf, isMarked, mayBeBiased, plainText, typeName } from './values.ts';
 
+const rawOf = ({ raw, interval }: ResultValue) => (raw === undefined ? {} : { raw: figuresOf(raw, interval!).value });
+
 const valueJson = (column: ResultColumn, shown: ResultValue, hidesNoise: boolean): Row[string] => {
   // JSON writes NaN as null.
   const unlessNoise = (number: number, of: ResultValue): number => (hidesNoise && isMarked(of) ? NaN : number);
@@ -20,13 +22,18 @@ const valueJson = (column: ResultColumn, shown: ResultValue, hidesNoise: boolean
       value: unlessNoise(value, shown),
       low,
       high,
-      ...(shown.raw !== undefined && { raw: figuresOf(shown.raw, interval).value }),
+      ...rawOf(shown),
       ...(isMarked(shown) && { mostlyNoise: true }),
       ...(shown.isFaint && { faint: true }),
       ...(mayBeBiased(column, shown) && { noiseOnly: true }),
       ...(unbiased && { unbiased: { low: unbiased.low, high: unbiased.high } }),
       ...(clipped && {
-        clipped: { value: unlessNoise(clipped.value, shown.clipped!), low: clipped.low, high: clipped.high },
+        clipped: {
+          value: unlessNoise(clipped.value, shown.clipped!),
+          low: clipped.low,
+          high: clipped.high,
+          ...rawOf(shown.clipped!),
+        },
       }),
       ...shown.trial,
     };

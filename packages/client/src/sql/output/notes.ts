@@ -28,13 +28,20 @@ import { countsValues, foundKeysIn, momentsAt, OTHER_KEY, writtenLabel } from '@
 import { dominantPart } from '../asking/bounds/dominant-cell.ts';
 import type { ReleasedTask } from '../asking/runner.ts';
 import type { AnsweredStatement } from '../asking/stored/reuse.ts';
-import { limitNotes } from './bounds.ts';
 import { aloneWarning, combinationNote } from './combination-notes.ts';
+import { leadingNotes, limitNotes } from './bounds.ts';
 import { cappedWarning } from './capped.ts';
 import type { PrintableAnswer, PrintableTask, PrintableTrial } from './printable-answer.ts';
 import { faintNotes, rankingNotes } from './ranking-notes.ts';
 import { samplingNotes, unsampledNote } from './sampling.ts';
-import { estimateNotes, biasNotes, peopleText, unevenNotes, unmeasuredNotes } from './clipping-notes.ts';
+import {
+  estimateNotes,
+  biasNotes,
+  peopleText,
+  uncheckedNotes,
+  unevenNotes,
+  unmeasuredNotes,
+} from './clipping-notes.ts';
 import { IMPORTS_UNKNOWN, incompleteNotes, OF_PILOT, PROVISIONAL, unconfirmedNotes } from '../../result/notes.ts';
 import { messageIn, type Tool } from './tools.ts';
 import { binsNotes } from './bins-note.ts';
@@ -243,6 +250,8 @@ export const statementNotes = (answered: AnsweredStatement): Note[] => [
   ...suppressionNote(answered),
   ...faintNotes(answered.result),
   ...dominanceNote(answered),
+  ...uncheckedNotes(answered.result),
+  ...leadingNotes(answered.result),
   ...estimateNotes(answered.result),
   ...shrinkingNote(answered.result),
   ...borrowingNote(answered),

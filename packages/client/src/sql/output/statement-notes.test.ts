@@ -2,7 +2,8 @@
 import { expect, test } from 'vitest';
 import { noteOf, textsOf, type Note, type NoteCode } from '@scs/protocol/core';
 import { containing, stub } from '../../testing/stubs.ts';
-import { boundPhrase, limitNotes, showsClipped } from './bounds.ts';
+import { showsClipped } from '@scs/statistics/answer';
+import { boundPhrase, limitNotes } from './bounds.ts';
 import { briefNotes } from './brief-notes.ts';
 import { biasNotes, estimateNotes, unevenNotes } from './clipping-notes.ts';
 import { clippingOfFit, clippingSentences } from './closing-line.ts';

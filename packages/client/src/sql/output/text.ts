@@ -2,10 +2,10 @@
 import { textsOf, type NoteCode } from '@scs/protocol/core';
 import { alignColumns } from '@scs/runtime';
 import type { TrialFacts } from '@scs/statistics/estimates';
-import { isNumberColumn, type ResultColumn, type ResultValue } from '@scs/statistics/answer';
+import { isNumberColumn, showsClipped, type ResultColumn, type ResultValue } from '@scs/statistics/answer';
 import { formatNumber, formatRoughly, roundDown } from '@scs/statistics/numbers';
 import { escapeControls } from '@scs/runtime/escapes';
-import { boundLines, CLIPPED_COLUMN, showsClipped } from './bounds.ts';
+import { boundLines, CLIPPED_COLUMN, withLeadingClipped, type ShownColumn } from './bounds.ts';
 import { briefNotes, briefNotesOf } from './brief-notes.ts';
 import { chartLines } from './chart.ts';
 import { clippingIn, closingLines } from './closing-line.ts';
@@ -105,19 +105,19 @@ const cellText = (column: ResultColumn, value: ResultValue, isRowSuppressed: boo
 
 /** One column of the result. A noised number also gets its interval, and a trial's truth. */
 const textColumns = (
-  column: ResultColumn,
+  column: ShownColumn,
   index: number,
   rows: readonly ShownRow[],
   trial: PrintableTrial | undefined,
 ): TextColumn[] => {
-  const { name, unit, noised } = column;
-  const heading = unit === undefined || unit === name ? name : `${name} (${unit})`;
+  const { name, unit, noised, isClipped } = column;
+  const heading = unit === undefined || unit === name || isClipped ? name : `${name} (${unit})`;
   const texts = rows.map((row) => cellText(column, row.values[index]!, row.suppressed));
   const main = { cells: [heading, ...texts], alignRight: isNumberColumn(column) };
   if (!noised || !isNumberColumn(column)) return [main];
   const values = rows.map((row) => row.values[index]!);
   const intervals = values.map((value) => markedInterval(column, value));
-  const compared = trial ? trialColumns(values, trial) : [];
+  const compared = trial && !isClipped ? trialColumns(values, trial) : [];
   return [main, { cells: ['95 %', ...intervals] }, ...compared];
 };
 
@@ -211,19 +211,20 @@ const statementLines = (
   style: TextStyle,
 ): string[] => {
   const { isBrief = false } = style;
-  const rows = isBrief ? withFoldedEnds(table) : shownRows(table);
+  const shown = { ...table, result: withLeadingClipped(table.result) };
+  const rows = isBrief ? withFoldedEnds(shown) : shownRows(shown);
   const columns: TextColumn[] = [];
   let hasClippedColumn = false;
-  for (const [index, column] of table.result.columns.entries()) {
+  for (const [index, column] of shown.result.columns.entries()) {
     columns.push(...textColumns(column, index, rows, trial));
-    if (!showsClipped(table.result, index)) continue;
+    if (!showsClipped(shown.result, index)) continue;
     columns.push(...clippedColumns(index, rows));
     hasClippedColumn = true;
   }
   const lines = tableLines(columns);
   if (rows.length === 0) lines.push('(no rows)');
 
-  const chart = chartLines(table, { trimsEnds: isBrief });
+  const chart = chartLines(shown, { trimsEnds: isBrief });
   if (chart.length > 0) lines.push('', ...chart);
 
   const hasMarks = rows.some(({ values }) => values.some((value) => isMarked(value) && !value.isFaint));

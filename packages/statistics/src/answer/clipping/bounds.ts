@@ -27,7 +27,7 @@ export interface StatedBound {
   readonly isExceeded: boolean;
   /**
    * Whether a count's or a sum's bound is far below what the row limits allow. A few people whom
-   * the noise hides could then add much to the true total.
+   * the noise hides could then add much to the true total, unless its interval allows for them.
    */
   readonly isFarBelowLimit: boolean;
 }
@@ -61,6 +61,7 @@ const boundsOf = ({ answer, sums }: EstimatedAggregate, measure: PrintableMeasur
     if (!canClip(bound, sum) || sum.squaresOf !== undefined) return [];
     const limit = applicableLimit(plain);
     const room = roomBySpread(sums[index]!) * roomForSharing(sum);
+    const mayBeHigher = isAdditive(measure) && sums[index]!.allowance !== 'checked';
     return {
       sum: sum.label,
       unit: sum.unit,
@@ -69,7 +70,7 @@ const boundsOf = ({ answer, sums }: EstimatedAggregate, measure: PrintableMeasur
       limit,
       isLimit: limit !== undefined && !clipsWithinLimit(plain),
       isExceeded: onlyLimitsClip && answer.scaledDown !== undefined && isClearCount(answer.scaledDown),
-      isFarBelowLimit: limit !== undefined && isAdditive(measure) && limit.norm >= ROW_LIMIT.far * bound * room,
+      isFarBelowLimit: mayBeHigher && limit !== undefined && limit.norm >= ROW_LIMIT.far * bound * room,
     };
   });
 };

@@ -32,6 +32,8 @@ export interface ClippingReport {
   readonly withBothSigns: readonly string[];
   /** Sums of which unseen outliers may hold so much that the interval is wider for it. */
   readonly withOutliers: readonly string[];
+  /** Set to the sums whose intervals assume how heavy their hidden people are, if there are any. */
+  readonly unchecked?: readonly string[];
   /** Why some sums have no estimate. */
   readonly withoutEstimate: readonly NoEstimate[];
   /** Whether so many people may have lost events in a join that no interval can be trusted. */
@@ -91,6 +93,7 @@ interface LossSummary {
   readonly cancelled: number;
   readonly isNotable: boolean;
   readonly hasOutliers: boolean;
+  readonly isUnchecked: boolean;
 }
 
 interface WrittenSum {
@@ -120,6 +123,7 @@ const lossSummary = ({ estimated, written }: WrittenSum): LossSummary | undefine
     cancelled: cancellation(released, losses),
     isNotable: share >= NOTABLE.share && shareAt(LOSS_QUANTILES.sure) >= NOTABLE.share / 2,
     hasOutliers: estimated.mayHideOutliers === true,
+    isUnchecked: estimated.allowance === 'unchecked',
   };
 };
 
@@ -145,10 +149,12 @@ export const clippingReport = (estimated: readonly EstimatedAggregate[]): Clippi
     .filter((one) => one.estimated.plain!.sum.squaresOf === undefined);
   const summaries = allSums.flatMap((sum) => lossSummary(sum) ?? []);
   const notable = summaries.filter(({ isNotable }) => isNotable);
+  const unchecked = labelsOf(summaries.filter(({ isUnchecked }) => isUnchecked));
   return {
     addedBack: firstOfEachLabel(notable.filter(({ cancelled }) => cancelled < BOTH_SIGNS)).map(addedBackOf),
     withBothSigns: labelsOf(notable.filter(({ cancelled }) => cancelled >= BOTH_SIGNS)),
     withOutliers: labelsOf(summaries.filter(({ hasOutliers }) => hasOutliers)),
+    ...(unchecked.length > 0 && { unchecked }),
     withoutEstimate: [...new Set(allSums.flatMap((one) => one.estimated.noEstimate ?? []))],
     isClipped: estimated.some(isClipped),
   };

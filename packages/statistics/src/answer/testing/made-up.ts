@@ -1,4 +1,5 @@
 /** Builds the estimator's inputs by hand, so that a test needs neither a planner nor a Task. */
+import { HEAVIEST, heldAtMost } from '@scs/protocol/catalogue';
 import type { Contribution, Estimate } from '@scs/protocol/sql';
 import { SIMULATIONS } from '../../numbers/gaussian.ts';
 import { total } from '../../numbers/total.ts';
@@ -117,6 +118,19 @@ export const aHistogram = (people: Readonly<Record<number, number>>, deviation: 
   values: Array.from({ length: 41 }, (_, bin) => people[bin] ?? 0),
   deviation,
 });
+
+/** The lowest `heaviest` that is true of these norms. */
+export const lowestHeaviest = (norms: readonly number[]): number => {
+  const falling = norms.toSorted((a, b) => b - a);
+  const { share, people } = HEAVIEST.smallestGroup;
+  const amount = total(norms);
+  let held = 0;
+  const needed = falling.map((norm, i) => {
+    held += norm;
+    return i + 1 < Math.max(people, share * norms.length) ? 0 : held / amount / heldAtMost(1, i + 1, norms.length);
+  });
+  return Math.ceil(Math.max(...needed));
+};
 
 export const meanOf = (numbers: readonly number[]): number => total(numbers) / numbers.length;
 export const deviationOf = (numbers: readonly number[]): number =>

@@ -14,7 +14,7 @@ import {
   type Note,
 } from '@scs/protocol/core';
 import { budgetName } from '@scs/protocol/governance';
-import type { ResultValue, StatementResult } from '@scs/statistics/answer';
+import { leadsWithClipped, type ResultValue, type StatementResult } from '@scs/statistics/answer';
 import { total } from '@scs/statistics/numbers';
 import type { PlannedStatement, PrivateAggregate } from '@scs/planner';
 import { BOUND_SEARCH, TARGET_ERROR } from '@scs/statistics/tuning';
@@ -138,7 +138,8 @@ const printedCell = (shown: ResultValue, mostSkew: number): PrintedCell | undefi
 /** The largest error that the intervals of these columns show. Zero if they show none. */
 const printedError = ({ rows }: StatementResult, columns: readonly number[], mostSkew: number): number => {
   const errors = columns.map((column) => {
-    const cells = rows.flatMap((row) => printedCell(row[column]!, mostSkew) ?? []);
+    const leads = leadsWithClipped({ rows }, column);
+    const cells = rows.flatMap((row) => printedCell((leads && row[column]!.clipped) || row[column]!, mostSkew) ?? []);
     return Math.hypot(...cells.map(({ halfWidth }) => halfWidth)) / Math.hypot(...cells.map(({ value }) => value));
   });
   return Math.max(0, ...errors.filter(Number.isFinite));
