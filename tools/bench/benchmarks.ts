@@ -216,11 +216,11 @@ export const BENCHMARKS: readonly Benchmark[] = [
   }),
   benchmark({
     name: 'sql-accuracy',
-    summary: 'the error of five tables of real purchases, beside SmartNoise SQL and PipelineDP',
+    summary: 'the error of 13 tables over three public data sets, beside SmartNoise SQL and PipelineDP',
     needs: 'nothing',
-    full: { runs: 200, cases: ALL, hasPeers: true },
+    full: { runs: 50, cases: ALL, hasPeers: true },
     quick: { runs: 1, cases: 1, hasPeers: false },
-    run: async (size) => (await import('./sql/accuracy.ts')).sqlAccuracy(size),
+    run: async (size) => (await import('./sql/accuracy/benchmark.ts')).sqlAccuracy(size),
   }),
   benchmark({
     name: 'sql-coverage',
@@ -264,7 +264,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   }),
   benchmark({
     name: 'sql-year',
-    summary: "the useful answers that a year's budget gives, in two populations",
+    summary: "the useful answers that a year's budget gives, in four populations",
     needs: 'nothing',
     full: { weeks: 52, cases: ALL },
     // Only a second week repeats a chart.

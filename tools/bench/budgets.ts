@@ -9,7 +9,7 @@ import { digits } from './figures.ts';
 
 /** The rho of one question in each of three Vaults, for the benchmarks that run under no shipped policy. */
 export const RHOS = {
-  'sql-accuracy': [0.125],
+  'sql-accuracy': [0.125, 0.05, 0.00116],
   'sql-coverage': [0.005, 0.025, 0.1],
   'sql-keys': [0.02],
   'sql-breakdowns': [0.05, 0.5],

@@ -23,10 +23,11 @@ export interface Headline {
 
 export const HEADLINES: readonly Headline[] = [
   {
-    title: 'Error of the retail report, of five, in which SCS is furthest behind',
+    title: 'Error of the table, of five on data that tuned nothing, in which SCS is furthest behind',
     section: 'accuracy-of-sql',
     benchmark: 'sql-accuracy',
-    worstBy: 'SCS over the best peer',
+    size: 'planes',
+    worstBy: 'SCS over PipelineDP',
     own: { column: 'SCS' },
     peer: { name: 'PipelineDP, given the best bounds', column: 'PipelineDP, vector' },
   },
@@ -45,11 +46,10 @@ export const HEADLINES: readonly Headline[] = [
     peer: { name: 'a trusted curator', row: 'a trusted curator, who counts a person 3 times', column: '3 Vaults' },
   },
   {
-    title: "Useful answers from a year's budget under `production`, without options",
+    title: "Useful answers from a year's budget under `production`, without options, on data that tuned nothing",
     section: 'a-years-budget',
     benchmark: 'sql-year',
-    size: 'copied households',
-    own: { row: 'the default', column: 'useful' },
+    own: { row: 'viewers of films, held out', column: 'useful' },
   },
   {
     title: 'A hazard ratio, with its confidence interval',

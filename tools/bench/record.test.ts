@@ -73,7 +73,7 @@ test('every table with figures is generated, and each of accuracy names its poli
   const names = Array.from(accuracy.matchAll(/<!-- table: (\S+) -->/g), ([, name]) => name!);
   // The reader of receipts spends no budget.
   expect(names.filter((name) => !budgetSentence(name))).toEqual(['receipts']);
-  expect(budgetSentence('sql-accuracy')).toContain("rho 0.125, or 11 times a quarter's");
+  expect(budgetSentence('sql-accuracy')).toContain("rho 0.00116 to 0.125, or 0.10 to 11 times a quarter's");
 });
 
 const shown = (recorded: string): string =>

@@ -123,7 +123,7 @@ export const BUDGET_SPLIT = {
   sampleSquares: 0.3,
 };
 
-/** The size of cells before any answer shows it. Evidence: sql-year, with nothing held out. */
+/** The size of cells before any answer shows it. Evidence: sql-year. */
 export const CELL_SIZE = {
   /**
    * A typical cell is amount / cells^spread. The power is 1/2 where everybody adds to all cells
@@ -136,7 +136,7 @@ export const CELL_SIZE = {
   boundToTypical: 2.5,
 };
 
-/** Evidence: sql-year. Its population with a long tail was held out. */
+/** Evidence: sql-year. Its viewers of films are held out. */
 export const DEFAULT_LIMIT = {
   /** Above so many people, by the lower ends of the size bands, the limit falls in proportion. */
   fullUpToPeople: 5000,

@@ -14,6 +14,7 @@ import { groupOf as joinedGroupOf, vaultsOf } from '../../../../test/sql/joins/p
 import { groupOf, seededRandom } from '../../../../test/sql/purchases.ts';
 import { installPythonPackages } from '../../python.ts';
 import { HOUSEHOLDS } from '../data.ts';
+import { musicOrders } from '../public-purchases.ts';
 
 export interface MeasuredTable {
   readonly name: string;
@@ -139,19 +140,8 @@ export const joinedTables = async (db: DuckDBConnection): Promise<MeasuredTable[
   }).map(([name, sql]) => ({ name, sql, catalogue, open }));
 };
 
-/** CDNOW: the orders of 23,570 customers of a music shop (Fader and Hardie 2001). */
 export const musicTables = async (db: DuckDBConnection, folder: string): Promise<MeasuredTable[]> => {
-  const file = join(
-    await installPythonPackages('--no-deps', 'lifetimes==0.11.3'),
-    'lifetimes/datasets/CDNOW_master.txt',
-  );
-  const snapshot = await written(
-    db,
-    join(folder, 'music.parquet'),
-    `SELECT f[1] AS subject, strptime(f[2], '%Y%m%d')::DATE AS purchase_day, row_number() OVER () AS basket,
-       f[3]::BIGINT AS quantity, round(100 * f[4]::DOUBLE)::BIGINT AS spend
-     FROM (SELECT regexp_split_to_array(trim(line), '\\s+') AS f FROM read_csv('${file}', header = true, columns = {line: 'VARCHAR'}))`,
-  );
+  const snapshot = await written(db, join(folder, 'music.parquet'), await musicOrders());
   const catalogue = aSqlCatalogue({ lists: {}, heaviest: { rows: 15, spend: 20, quantity: 20 } });
   const from = "FROM retail.purchase WHERE purchase_day BETWEEN '1997-01-01' AND '1998-06-30'";
   return Object.entries({

@@ -1,11 +1,11 @@
-/** A year of questions over The Complete Journey: ten charts a week, and drill-downs. */
+/** A year of questions over a shop's purchases: ten charts a week, and drill-downs. */
 import type { DuckDBConnection } from '@duckdb/node-api';
 import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { quoteLiteral } from '@scs/protocol/core';
 import { formatDay, parseDay } from '@scs/protocol/sql';
-import { prepareData } from '../../../demo/data.ts';
 import { seededRandom } from '../../../../test/sql/purchases.ts';
+import { FIRST_MONDAY, valueLists } from '../public-purchases.ts';
 
 /** Questions that read the same records. */
 export interface Batch {
@@ -21,7 +21,7 @@ export const WEEKS_A_QUARTER = 13;
 const WEEKS = 52;
 const DRILL_DOWNS = 200;
 const CATEGORIES = 100;
-const FIRST_MONDAY = parseDay('2017-01-02')!;
+const FIRST_DAY = parseDay(FIRST_MONDAY)!;
 /** Retail's calendar has months of four, four and five weeks. */
 const MONTH_STARTS = [0, 4, 8, 13, 17, 21, 26, 30, 34, 39, 43, 47, 52];
 
@@ -48,7 +48,7 @@ const questionOf = (where: string, value: string, key?: string): string =>
     : `SELECT ${key}, ${value} FROM retail.purchase WHERE ${where} GROUP BY 1`;
 
 const inWeeks = (first: number, end: number): string =>
-  `purchase_day BETWEEN '${formatDay(FIRST_MONDAY + 7 * first)}' AND '${formatDay(FIRST_MONDAY + 7 * end - 1)}'`;
+  `purchase_day BETWEEN '${formatDay(FIRST_DAY + 7 * first)}' AND '${formatDay(FIRST_DAY + 7 * end - 1)}'`;
 
 const chartsOfWeek = (week: number): Batch => {
   const where = inWeeks(week, week + 1);
@@ -86,23 +86,9 @@ const drillDowns = (categories: readonly Category[]): Batch[] => {
   });
 };
 
-const createPurchaseTable = async (db: DuckDBConnection): Promise<void> => {
-  const { raw } = await prepareData();
-  await db.run(`CREATE TABLE purchase AS
-    SELECT household_id AS subject, transaction_timestamp::DATE AS purchase_day, basket_id::BIGINT AS basket,
-      coalesce(department, 'other') AS department, product_category::VARCHAR AS category,
-      CASE WHEN brand = 'Private' THEN 'Private' ELSE 'National' END AS brand, age::VARCHAR AS age_band,
-      income::VARCHAR AS income_band, household_size::VARCHAR AS household_size, quantity::BIGINT AS quantity,
-      round(sales_value * 100)::BIGINT AS spend
-    FROM '${raw}/transactions.parquet'
-    LEFT JOIN '${raw}/products.parquet' USING (product_id)
-    LEFT JOIN '${raw}/demographics.parquet' USING (household_id)
-    ORDER BY purchase_day`);
-};
-
 /** Returns the largest categories, and renames all the rest to 'other'. */
 const keepLargestCategories = async (db: DuckDBConnection): Promise<Category[]> => {
-  const largest = `SELECT category, sum(spend) FROM purchase WHERE category IS NOT NULL GROUP BY 1 ORDER BY 2 DESC LIMIT ${CATEGORIES}`;
+  const largest = `SELECT category, sum(spend) FROM purchase WHERE category IS NOT NULL GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT ${CATEGORIES}`;
   const rows = (await db.runAndReadAll(largest)).getRows();
   const categories = rows.map(([name, sales]) => ({ name: String(name), sales: Number(sales) }));
   const names = categories.map(({ name }) => quoteLiteral(name)).join(', ');
@@ -110,23 +96,20 @@ const keepLargestCategories = async (db: DuckDBConnection): Promise<Category[]> 
   return categories;
 };
 
-const valueLists = async (db: DuckDBConnection): Promise<Record<string, string[]>> => {
-  const lists: Record<string, string[]> = {};
-  for (const column of LISTED_COLUMNS) {
-    const values = await db.runAndReadAll(
-      `SELECT DISTINCT ${column} FROM purchase WHERE ${column} IS NOT NULL ORDER BY 1`,
-    );
-    lists[column] = values.getRows().map(([value]) => String(value));
-  }
-  return lists;
-};
+export interface Year {
+  /** It has the table `purchase`. */
+  readonly db: DuckDBConnection;
+  readonly catalogue: Catalogue;
+  /** In the order of their weeks. */
+  readonly batches: readonly Batch[];
+}
 
-/** Creates the table `purchase`, and returns its catalogue and the year's questions in order. */
-export const yearOfQuestions = async (db: DuckDBConnection): Promise<{ catalogue: Catalogue; batches: Batch[] }> => {
-  await createPurchaseTable(db);
+/** `rows` is the SQL of the purchases. */
+export const yearOfQuestions = async (db: DuckDBConnection, rows: string): Promise<Year> => {
+  await db.run(`CREATE OR REPLACE TABLE purchase AS FROM (${rows}) ORDER BY purchase_day`);
   const categories = await keepLargestCategories(db);
-  const lists = await valueLists(db);
+  const lists = await valueLists(db, LISTED_COLUMNS);
   const charts = Array.from({ length: WEEKS }, (_, week) => chartsOfWeek(week));
   const batches = [...charts, ...drillDowns(categories)].toSorted((a, b) => a.week - b.week);
-  return { catalogue: aSqlCatalogue({ lists }), batches };
+  return { db, catalogue: aSqlCatalogue({ lists }), batches };
 };

@@ -1,8 +1,8 @@
 """One table of private sums by SmartNoise SQL and PipelineDP, each with its best bounds.
 
-Reads {rows: [[subject, cell, value]], cells, vaults, epsilon, delta, runs} from standard input.
+Reads {peers, rows: [[subject, cell, value]], cells, vaults, epsilon, delta, runs} from standard input.
 There is one row for each subject and cell. Each Vault answers alone with the whole budget, and the
-answers are added. Prints each peer's bounds and its table of every run.
+answers are added. Prints by the name of each peer its bounds, its noise and its table of every run.
 """
 import json
 import sqlite3
@@ -104,7 +104,7 @@ def smartnoise():
         assert abs(epsilon - EPSILON) < 1e-9, f"SmartNoise SQL spends an epsilon of {epsilon}"
         return lambda: as_table(reader.execute(query)[1:])
 
-    return [max_cells, max_value], [answerer(vault_rows) for vault_rows in rows_by_vault]
+    return [max_cells, max_value], None, [answerer(vault_rows) for vault_rows in rows_by_vault]
 
 
 def aggregate(vault_rows, partitions, **parameters):
@@ -129,7 +129,7 @@ def pipeline_sums():
         result = aggregate(vault_rows, list(range(CELLS)), metrics=[pipeline_dp.Metrics.SUM], **bounds)
         return as_table((cell, metrics.sum) for cell, metrics in result)
 
-    return [max_cells, max_value], [partial(answer, vault_rows) for vault_rows in rows_by_vault]
+    return [max_cells, max_value], None, [partial(answer, vault_rows) for vault_rows in rows_by_vault]
 
 
 def pipeline_vectors():
@@ -149,14 +149,16 @@ def pipeline_vectors():
         )
         return numpy.array(metrics.vector_sum)
 
-    return [length], [partial(answer, vault_rows) for vault_rows in rows_by_vault]
+    deviation = length * (VAULTS * GAUSSIAN_VARIANCE) ** 0.5
+    return [length], deviation, [partial(answer, vault_rows) for vault_rows in rows_by_vault]
 
 
 def measured(peer):
-    """A peer returns its bounds, and for each Vault a function that draws that Vault's table."""
-    bounds, answerers = peer()
+    """A peer returns its bounds, a cell's noise if known, and for each Vault a function that draws its table."""
+    bounds, deviation, answerers = peer()
     tables = [sum(answer() for answer in answerers).tolist() for _ in range(request["runs"])]
-    return {"bounds": bounds, "tables": tables}
+    return {"bounds": bounds, "deviation": deviation, "tables": tables}
 
 
-json.dump([measured(peer) for peer in (smartnoise, pipeline_sums, pipeline_vectors)], sys.stdout)
+PEERS = {"SmartNoise SQL": smartnoise, "PipelineDP, sums": pipeline_sums, "PipelineDP, vector": pipeline_vectors}
+json.dump({name: measured(PEERS[name]) for name in request["peers"]}, sys.stdout)
