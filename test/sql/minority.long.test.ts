@@ -38,7 +38,21 @@ const asked = async (column: string, people: number, shape: Minority | number, r
   });
   using snapshot = await snapshotOfRows(labCatalogue(), records.flat());
   const catalogue = labCatalogue({ rows, range, ...declaredFor(records) });
-  return (await askedOften(`SELECT ${column} FROM result`, snapshot, 100, catalogue)).columns[0]!;
+  const { columns, answers } = await askedOften(`SELECT ${column} FROM result`, snapshot, 100, catalogue);
+  const { truth } = columns[0]!;
+  // Without maxRows, nothing limits a minority that may hold nearly all. The answer then warns.
+  const silentMisses = answers.filter(
+    ({
+      result: {
+        rows: [row],
+        scaling,
+      },
+    }) => {
+      const { low, high } = row![0]!.interval!;
+      return !scaling?.unchecked && (truth < low || truth > high);
+    },
+  );
+  return { ...columns[0]!, heldOrWarned: 1 - silentMisses.length / answers.length };
 };
 
 // A bin has a noise of about 12 people here, and of 66 under the default budget in two Vaults.
@@ -58,9 +72,13 @@ test.each<[string, number, Minority, string]>([
   ['avg(creatinine)', 500, 'rows with far higher values', '[0, 5]'],
   ['avg(creatinine)', 500, 'rows with lower values', '[0, 2]'],
   ['sum(creatinine)', 1500, 'of both', ''],
-])('the interval of %s of %i people holds a minority with more %s', { timeout: 120_000 }, async (...terms) => {
-  expect((await asked(...terms)).coverage).toBeGreaterThanOrEqual(0.85);
-});
+])(
+  'the interval of %s of %i people holds a minority with more %s, or warns',
+  { timeout: 120_000 },
+  async (...terms) => {
+    expect((await asked(...terms)).heldOrWarned).toBeGreaterThanOrEqual(0.85);
+  },
+);
 
 test.each([
   ['sum(creatinine)', 1.5, '', 'many', 0.9],

@@ -186,6 +186,8 @@ export const TARGET_ERROR = {
 export const HIDDEN_PEOPLE = {
   /** So many deviations of people can lie in a histogram's far bins unseen. */
   deviations: 3,
+  /** A group that stands out further fills so many neighbouring bins. */
+  widths: [1, 2, 3],
   /** They likely exist if a declaration, less this factor for its rounding, exceeds the fit by this share of the total. */
   likely: { rounding: 1.5, share: 0.05 },
   /** Without a declaration, an interval allows for this minority where noise could hide it, and the answer warns. */

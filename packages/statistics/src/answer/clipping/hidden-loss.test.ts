@@ -29,6 +29,12 @@ test.each([
   expect((1 + share) * estimate).toBeGreaterThanOrEqual((people + hidden * times) * MEAN);
 });
 
+test('far bins that the fit leaves out count among the hidden people', () => {
+  const histogram = aHistogram({ 10: 3000, 20: 35, 21: 35 }, 10);
+  const { share } = lossAmong(3000, { heaviest: 50, limit: 100, histogram });
+  expect(share).toBeGreaterThan((70 * 68) / (3000 * MEAN));
+});
+
 test('equal people cost a few percent', () => expect(lossAmong(20_000, { heaviest: 4 }).share).toBeLessThan(0.035));
 
 test.each<[string, number, Partial<ClippedPeople>, number, boolean]>([

@@ -40,6 +40,18 @@ const heldBy = (people: number, { counts, amount }: TrueHistogram, { norms }: Po
   return held / amount;
 };
 
+/** The most people whom the fit may lack. It leaves out far bins unless they are very clear, so those count too. */
+const hiddenPeopleIn = ({ values, deviation }: NormHistogram, { last }: Population): number => {
+  const { deviations, widths } = HIDDEN_PEOPLE;
+  const far = values.slice(last + 1).map(Number);
+  const suspected = widths.flatMap((width) => {
+    const noise = deviation * Math.sqrt(width);
+    const windows = far.map((_, first) => total(far.slice(first, first + width)));
+    return windows.filter((seen) => seen > deviations * noise).map((seen) => seen + noise);
+  });
+  return Math.max(deviations * deviation, ...suspected);
+};
+
 /** A quantile of the fits that counts as surely reached. */
 const SURELY = 0.025;
 
@@ -70,7 +82,7 @@ export const hiddenLoss = ({ histogram, sum, bound, limit, heaviest }: ClippedPe
   const population = populationOf(histogram, sum);
   const people = quantilesOf(population.smooth, ({ counts }) => total(counts))(0.5);
   const amount = quantilesOf(population.smooth, (draw) => draw.amount)(0.5);
-  const hidden = HIDDEN_PEOPLE.deviations * histogram.deviation;
+  const hidden = hiddenPeopleIn(histogram, population);
   const shareOf = (count: number, norm: number): number => (count * Math.max(0, norm - bound)) / amount;
   const lossOf = (share: number, count: number, isUnchecked: boolean): HiddenLoss => ({
     share,
