@@ -98,12 +98,12 @@ test('a note says how much was added back, and the Task alone prints the same nu
   expect(later.statements[0]!.result).toEqual(answer.statements[0]!.result);
 });
 
-test('nothing is said of people who each add one', async () => {
+test('where each person adds one, the only note is that the table does not declare it', async () => {
   const answer = await asked(
     'SELECT ward, count(*) FROM patient WHERE ward IS NOT NULL GROUP BY 1',
     group.runner({ seed: 1 }),
   );
-  expect(answer.tables[0]!.notes).toEqual([]);
+  expect(answer.tables[0]!.notes.map(({ code }) => code)).toEqual(['heavy-people-unchecked']);
 });
 
 test('a limit for each person is the bound, so no Task seeks one and nobody is scaled down', async () => {

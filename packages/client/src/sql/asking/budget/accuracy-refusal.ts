@@ -110,6 +110,13 @@ const statementName = ({ statements }: Report, aggregate: PrivateAggregate): str
   return statements.length > 1 ? `Statement ${index + 1}` : 'This';
 };
 
+/** Whether an earlier answer alone foretells an error that is allowed, whatever the new histograms say. */
+const isVouchedFor = ({ aggregate, rho }: AggregateBudget, { error }: Pricing, knowledge: Knowledge): boolean => {
+  if (!aggregate.sumKeys.some((key) => knowledge.earlier.get(key)?.cellSize !== undefined)) return false;
+  const withoutHistograms = { ...knowledge, known: { ...knowledge.known, histograms: new Map() } };
+  return (errorAt(aggregate, rho, withoutHistograms) ?? Infinity) <= error * TARGET_ERROR.useless;
+};
+
 /** Refuses if the aggregate's error would be too large even with all of its limit. */
 const largeErrorRefusal = (limit: AggregateBudget, pricing: Pricing, preparation: Judged): Message | undefined => {
   const { aggregate, rho } = limit;
@@ -120,6 +127,8 @@ const largeErrorRefusal = (limit: AggregateBudget, pricing: Pricing, preparation
   // refused only if the largest plausible cells would miss it too.
   const bestCase = isSizeKnown && !pricing.isRequired ? bestCaseFactor(aggregate, preparation) : 1;
   if (error <= bestCase * allowedError(limit, pricing, preparation)) return undefined;
+  // A histogram can be unlucky too. But a named error is a promise, which the histogram must support.
+  if (!pricing.isRequired && isVouchedFor(limit, pricing, preparation)) return undefined;
 
   const subject = statementName(preparation.report, aggregate);
   const atBest = isSizeKnown ? '' : ' at best';

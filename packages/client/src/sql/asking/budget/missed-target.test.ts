@@ -206,3 +206,18 @@ test('under a lowered limit, an empty histogram refuses nothing', async () => {
   const histograms = histogramsIn((await storedWith(preparation.bounds!, [[0]]).open())!);
   expect(accuracyRefusal({ ...preparation, limit: 0.09, known: { ...preparation.known, histograms } })).toBeUndefined();
 });
+
+test.each<[number, AskOptions, boolean]>([
+  [1000, { questions: 10 }, false],
+  [30, { questions: 10 }, true],
+  [1000, { within: '5%' }, true],
+])('after an answer of %i people, an unlucky histogram under %j refuses: %s', async (people, options, isRefused) => {
+  const { preparation } = await knowing(people, options);
+  const [key] = preparation.budgets[0]!.aggregate.sumKeys;
+  const earlier = new Map([
+    [key!, stub({ cellSize: people, histogram: { values: [people], edges: [1], deviation: 1 } })],
+  ]);
+  const histograms = new Map([[key!, stub({ values: [0], edges: [1], deviation: 1 })]]);
+  const refusal = accuracyRefusal({ ...preparation, earlier, known: { ...preparation.known, histograms } });
+  expect(/error of|mostly noise/.test(refusal?.message ?? '')).toBe(isRefused);
+});
