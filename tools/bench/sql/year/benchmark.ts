@@ -10,7 +10,7 @@ import { coverageOf, type Compared } from '../../../../test/sql/coverage.ts';
 import { median } from '../../figures.ts';
 import type { BenchReport } from '../../report.ts';
 import { Analyst, type Answer, type Outcome } from './analyst.ts';
-import { POPULATIONS, vaultsFor, type Population } from './populations.ts';
+import { POPULATIONS, vaultsFor, withHeaviest, type Population } from './populations.ts';
 import { WEEKS_A_QUARTER, yearOfQuestions, type Batch, type Year } from './workload.ts';
 
 /** An answer is useful up to this relative error. */
@@ -77,7 +77,9 @@ export const figuresOf = ({ outcomes }: Analyst): string[] => {
 /** Only the first population is also asked with `--questions`. */
 const rowsOf = async (db: DuckDBConnection, population: Population, weeks: number): Promise<string[][]> => {
   const { name, rows } = population;
-  const year = await step(`Preparing the ${name}`, async () => yearOfQuestions(db, await rows()));
+  const year = await step(`Preparing the ${name}`, async () =>
+    withHeaviest(await yearOfQuestions(db, await rows()), population),
+  );
   const analysts = new Map([[name, new Analyst('the default', () => ({}))]]);
   if (population === POPULATIONS[0])
     analysts.set(`${name}, with --questions`, new Analyst('with --questions', (questions) => ({ questions })));

@@ -2,6 +2,7 @@
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { roundHeaviest, weighedIn, weightsIn } from '@scs/ingest/staging';
 import { LocalSnapshot, productionPolicy, type LocalGroup } from '@scs/trial';
 import { groupOf } from '../../../../test/sql/purchases.ts';
 import { multiplied } from '../../../../test/sql/spending.ts';
@@ -34,17 +35,38 @@ export const POPULATIONS: readonly Population[] = [
   { name: 'viewers of films, held out', rows: ratings, copies: 150 },
 ];
 
+/** The SQL of the population's records that meet a condition. */
+const recordsSql = ({ variants = 1, factor = '1' }: Population, where: string): string =>
+  `SELECT dense_rank() OVER (ORDER BY subject, variant) AS subject,
+      COLUMNS(* EXCLUDE (subject, variant, spend)) AS 'raw.\\0', (spend * ${factor})::BIGINT AS "raw.spend"
+    FROM purchase, range(${variants}) variants(variant) WHERE ${where}`;
+
+/** Declares the `heaviest` that `table new` would measure in the whole year's records. */
+export const withHeaviest = async (year: Year, population: Population): Promise<Year> => {
+  const { db, catalogue } = year;
+  const sql = { rows: async (text: string) => (await db.runAndReadAll(text)).getRowObjects() };
+  const weights = await weightsIn(sql, `(${recordsSql(population, 'true')})`, weighedIn(catalogue, 'retail.purchase'));
+  const declaring = <Item>(item: Item): Item => {
+    const weight = weights.find(({ of }) => of === item);
+    return weight ? { ...item, heaviest: roundHeaviest(weight.percent) } : item;
+  };
+  const domains = catalogue.domains.map(declaring);
+  return { ...year, catalogue: { ...catalogue, domains, queryAttributes: catalogue.queryAttributes.map(declaring) } };
+};
+
 /** Opens three Vaults that hold only the batch's records. `ending` closes them. */
 export const vaultsFor = async (
   { db, catalogue }: Year,
-  { variants = 1, copies, factor = '1' }: Population,
+  population: Population,
   { where }: Batch,
   ending: AsyncDisposableStack,
 ): Promise<LocalGroup> => {
   const file = join(ending.use(await mkdtempDisposable(join(tmpdir(), 'scs-year-'))).path, 'records.parquet');
-  await db.run(`COPY (SELECT dense_rank() OVER (ORDER BY subject, variant) AS subject,
-      COLUMNS(* EXCLUDE (subject, variant, spend)) AS 'raw.\\0', (spend * ${factor})::BIGINT AS "raw.spend"
-    FROM purchase, range(${variants}) variants(variant) WHERE ${where} ORDER BY 1) TO '${file}'`);
+  await db.run(`COPY (${recordsSql(population, where)} ORDER BY 1) TO '${file}'`);
   const snapshot = ending.use(await LocalSnapshot.open(file));
-  return groupOf(catalogue, multiplied(snapshot, copies), productionPolicy().privacy.minimumResultCardinality);
+  return groupOf(
+    catalogue,
+    multiplied(snapshot, population.copies),
+    productionPolicy().privacy.minimumResultCardinality,
+  );
 };
