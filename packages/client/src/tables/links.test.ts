@@ -36,7 +36,7 @@ test('links let tables of people go together', () =>
 
 test.each([
   ['  order_id: shop.orders\n', '', 'say to which table order_id leads'],
-  ['order_id: shop.orders', 'order_id: orders', 'did you mean shop.orders?\n  → at shop.line.links, line 20'],
+  ['order_id: shop.orders', 'order_id: orders', 'did you mean shop.orders?\n  → at shop.line.links, line 22'],
   ['key: order_id\n', '', 'shop.orders, which has no key'],
   ['key: order_id\n', 'key: id\n', 'it has no column id'],
   ['key: order_id\n', 'key: [order_id, ordered]\n', 'name one column for each'],
