@@ -7,7 +7,7 @@ import { failureOf } from '@scs/client/internal/testing/stubs.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
-import { formatSym } from '@scs/protocol/core';
+import { formatSym, rhoFor } from '@scs/protocol/core';
 import { productionPolicy } from '@scs/trial';
 import { compared } from './coverage.ts';
 import { groupOf, snapshotOf, somePurchases } from './purchases.ts';
@@ -128,6 +128,12 @@ describe('in large Vaults, a question that would be mostly noise', () => {
     const text = `${COUNT} WHERE category = 'COFFEE' AND purchase_day BETWEEN '2016-03-07' AND '2016-03-20'`;
     expect((await analyst.refusal(text)).message).toContain('to name a price. Try --budget 10%');
     expect((await analyst.answer(text, { budget: 10 })).halfWidth).toBeLessThan(0.5);
+  });
+
+  test('pays under 0.3 % for the first Task of a mean, under a limit of 3 %', async () => {
+    const mean = 'SELECT avg(spend) FROM purchase';
+    const { preparation, quoteContext } = await anAnalyst(2, 50_000).quote(mean, { questions: 67 });
+    expect(rhoFor(preparation.bounds!.epsilon) / quoteContext.epochRho).toBeLessThan(0.003);
   });
 
   test('is answered beside a broad one', async () =>

@@ -162,6 +162,8 @@ export const TARGET_ERROR = {
   useless: 1.6,
   /** A sum's price grows with this power of its accuracy. Noise alone gives 2, and clipping a Pareto index of 3 gives 3. */
   pricePower: 3,
+  /** A price that is named before any cell is seen gives so many times the target if the cells are as small as can be. */
+  inEqualCells: 1.25,
   /** The first Task of a question that may stop takes at most this part of the limit. */
   firstTask: 0.09,
   /** A stored answer is reused if its error is at most this many times a target that the user named. */

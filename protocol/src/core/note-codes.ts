@@ -148,6 +148,7 @@ const OF_ANSWERS = {
   'rival-suppressed': 'warning',
   'rolled-up': 'info',
   'saved-numbers': 'warning',
+  'small-cells': 'info',
   'stated-bounds': 'info',
   'stored-note': 'warning',
   'target-missed': 'warning',

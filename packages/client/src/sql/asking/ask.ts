@@ -13,7 +13,7 @@
 import { asRho, distinctNotes, rhoOfEpsilon } from '@scs/protocol/core';
 import { statementResult } from '@scs/statistics/answer';
 import type { Postgres } from '@scs/planner/postgres';
-import { missedTarget } from './budget/missed-target.ts';
+import { targetNotes } from './budget/missed-target.ts';
 import { collectAnswers } from './collect-answers.ts';
 import { newQuestion, nextStep, type SignedTask, type SignStep, type Step } from './next-step.ts';
 import type { PostProcessor } from './post-processor.ts';
@@ -92,12 +92,11 @@ export const ask = async (
   const statements: AnsweredStatement[] = [];
   for (const [i, { statement, answers, byPart }] of answered.entries()) {
     const computed = { statement, answers, result: await resultOf({ statement, answers }, answered) };
-    const misses = parts
-      .values()
-      .map(({ bounded }, at) =>
-        missedTarget(bounded, bounded.report.statements[i]!, { ...computed, answers: byPart[at]! }, spentRho),
-      );
-    statements.push({ ...computed, missedTarget: misses.find(Boolean), adding: whole.budgetRequest.adding });
+    const notes = parts.map(({ bounded }, at) =>
+      targetNotes(bounded, bounded.report.statements[i]!, { ...computed, answers: byPart[at]! }, spentRho),
+    );
+    const said = notes.find(({ missedTarget }) => missedTarget) ?? notes.find(({ smallCells }) => smallCells);
+    statements.push({ ...computed, ...said, adding: whole.budgetRequest.adding });
   }
   const answer = reportAnswer(statements, paid);
   const outdated = distinctNotes(whole.setting.outdated ?? [], answer.warnings);

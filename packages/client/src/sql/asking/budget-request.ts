@@ -157,8 +157,9 @@ export const budgetRequestOf = (options: QuoteRequest, quoteContext: QuoteContex
     return { rho: Math.min(defaultRho, maxRho), maxRho, within, ...reuse };
   }
   const whole = { rho, maxRho: rho, ...reuse };
-  if (givenRho !== undefined && within === undefined && !shares) return { ...whole, ...(sumWeights && { sumWeights }) };
   const target = targetOf(within, quoteContext);
+  if (givenRho !== undefined && within === undefined && !shares)
+    return { ...whole, defaultTarget: target, ...(sumWeights && { sumWeights }) };
   if (shares) return { ...whole, ...shares, target: { ...target, questions, partOfLimit: shares.maxRho / shares.rho } };
   if (target.isRequired) return { ...whole, target };
   const bySize = Math.min(rho, partForPeople(target.people) * usualRho);

@@ -57,6 +57,8 @@ export interface BudgetRequest {
   readonly sumWeights?: readonly number[] | undefined;
   /** With a target error, `rho` is only a limit. It does not go with `within`. */
   readonly target?: Target | undefined;
+  /** The target that a budget by hand has replaced. It sets no price. */
+  readonly defaultTarget?: Target;
   /** Leaves stored answers aside, and the histograms behind their bounds too. */
   readonly fresh: boolean;
   /** Lets a fresh answer use stored histograms, as a manifest does that is signed often. */

@@ -72,7 +72,7 @@ const boundsOf = (aggregate: PrintableAggregate, answer: ReleasedAnswer): Printa
   });
 
 const printableTable = (answeredStatement: AnsweredStatement, paid: readonly ReleasedTask[]): PrintableTable => {
-  const { statement, answers, result } = answeredStatement;
+  const { statement, answers, result, missedTarget = [], smallCells = [] } = answeredStatement;
   return {
     title: statement.title,
     sql: withoutFindings(statement.text),
@@ -81,7 +81,7 @@ const printableTable = (answeredStatement: AnsweredStatement, paid: readonly Rel
     groupBy: groupByOf(answeredStatement),
     bounds: statement.aggregates.flatMap((aggregate, i) => boundsOf(aggregate, answers[i]!)),
     intervalsCover: intervalsCover(statement),
-    notes: statementNotes(answeredStatement).concat(answeredStatement.missedTarget ?? []),
+    notes: statementNotes(answeredStatement).concat(missedTarget, smallCells),
     tasks: releasesOf([answeredStatement]).map((release) => printableTask(release, paid)),
   };
 };

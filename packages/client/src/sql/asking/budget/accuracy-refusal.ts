@@ -17,7 +17,7 @@ import { sizedAs, type PrivateAggregate, type Report } from '@scs/planner';
 import { ALL_NOISE, TARGET_ERROR } from '@scs/statistics/tuning';
 import { ScsError } from '../../../errors.ts';
 import { possibleCellsIn, unitNoise } from '../bounds/sum-bound.ts';
-import { bestCaseFactor, errorAt, leastError, type Knowledge } from './expected-error.ts';
+import { bestCaseFactor, errorAt, knowsCells, leastError, type Knowledge } from './expected-error.ts';
 import { priceAdvice } from './named-price.ts';
 import { percent } from './rounding.ts';
 import { evenBudget, type AggregateBudget, type Basis } from './split.ts';
@@ -112,7 +112,7 @@ const statementName = ({ statements }: Report, aggregate: PrivateAggregate): str
 
 /** Whether an earlier answer alone foretells an error that is allowed, whatever the new histograms say. */
 const isVouchedFor = ({ aggregate, rho }: AggregateBudget, { error }: Pricing, knowledge: Knowledge): boolean => {
-  if (!aggregate.sumKeys.some((key) => knowledge.earlier.get(key)?.cellSize !== undefined)) return false;
+  if (!knowsCells(aggregate, knowledge)) return false;
   const withoutHistograms = { ...knowledge, known: { ...knowledge.known, histograms: new Map() } };
   return (errorAt(aggregate, rho, withoutHistograms) ?? Infinity) <= error * TARGET_ERROR.useless;
 };

@@ -47,16 +47,24 @@ export const visiblePart = ({ values, edges, deviation }: NormHistogram): { peop
   return { people: total(visible), amount: Math.max(0, total(visible.map((count, i) => count * norms[first + i]!))) };
 };
 
+/** Whether an earlier answer has shown how the amount falls on the cells. */
+export const knowsCells = ({ sumKeys }: PrivateAggregate, { earlier }: Knowledge): boolean =>
+  sumKeys.some((key) => earlier.get(key)?.cellSize !== undefined);
+
 /**
  * How many times larger than expected the cells may well be. The guess from a histogram alone is
  * cautious, which is right for a price and wrong for a refusal. The factor is the ratio of two
  * guesses of a cell: bestAlignment * amount / sqrt(cells) at best, and amount / cells^spread in
  * `cellSizeFrom`.
  */
-export const bestCaseFactor = (aggregate: PrivateAggregate, { earlier }: Knowledge): number =>
-  aggregate.sumKeys.some((key) => earlier.get(key)?.cellSize !== undefined)
+export const bestCaseFactor = (aggregate: PrivateAggregate, knowledge: Knowledge): number =>
+  knowsCells(aggregate, knowledge)
     ? 1
     : Math.max(1, CELL_SIZE.bestAlignment * possibleCellsIn(aggregate) ** (CELL_SIZE.spread - 0.5));
+
+/** How many times smaller than expected the cells are if all are equal, and each person is in one. */
+export const worstCaseFactor = (aggregate: PrivateAggregate, knowledge: Knowledge): number =>
+  knowsCells(aggregate, knowledge) ? 1 : possibleCellsIn(aggregate) ** (1 - CELL_SIZE.spread);
 
 /**
  * Estimates a sum's typical cell. An earlier result's answer shows how the amount falls on the

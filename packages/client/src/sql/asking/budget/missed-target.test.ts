@@ -5,10 +5,12 @@ import { quoteFor, storedAnswerTo, storedWith } from '../../../testing/small-rep
 import { containing, stub } from '../../../testing/stubs.ts';
 import { histogramsIn } from '../stored/reuse.ts';
 import { accuracyRefusal } from './accuracy-refusal.ts';
-import { expectedMiss, missedTarget } from './missed-target.ts';
+import { expectedMiss, targetNotes } from './missed-target.ts';
 
 const COUNT = 'SELECT count(*) FROM person';
 const NAMED: AskOptions = { within: '5%' };
+
+const missedTarget = (...answered: Parameters<typeof targetNotes>) => targetNotes(...answered).missedTarget;
 
 /** An earlier answer has shown so many people. The default budget of 10 % counts them to ±6.2. */
 const knowing = async (people: number, options: AskOptions = {}) =>
@@ -181,7 +183,8 @@ test.each([
   const rows = [[{ text: 'a' }, { text: '100', interval: { low: 88, high: 112 } }]];
   const result = { rows, suppressed: Array.from({ length: hidden }), cells: 4 };
   const note = missedTarget(preparation, preparation.report.statements[0]!, stub({ answers: [], result }), 0.1);
-  expect(note?.text).toContain(`takes about --budget ${share} without kind in GROUP BY, or 2.4 times the people`);
+  expect(note?.text).toContain(`takes about --budget ${share} without kind in GROUP BY, or 3.8 times the people`);
+  expect(note?.text).toContain('As it stands, no budget is enough, but --budget 50% gives about 7.1%.');
   expect(spellOut(note!.advice!.remedy!)).toBe(`Try --budget ${share} without kind in GROUP BY.`);
 });
 
@@ -220,4 +223,44 @@ test.each<[number, AskOptions, boolean]>([
   const histograms = new Map([[key!, stub({ values: [0], edges: [1], deviation: 1 })]]);
   const refusal = accuracyRefusal({ ...preparation, earlier, known: { ...preparation.known, histograms } });
   expect(/error of|mostly noise/.test(refusal?.message ?? '')).toBe(isRefused);
+});
+
+/** The notes on a default answer that took 10 %, whose rows have these values and half widths. */
+const notesOn = async (text: string, cells: readonly (readonly [value: number, halfWidth: number])[]) => {
+  const { preparation } = await quoteFor(text);
+  const rows = cells.map(([value, half]) => [
+    { text: 'key' },
+    { text: String(value), interval: { low: value - half, high: value + half } },
+  ]);
+  const result = { rows, suppressed: [], cells: rows.length };
+  const { missedTarget: warning, smallCells } = targetNotes(
+    preparation,
+    preparation.report.statements[0]!,
+    stub({ answers: [], result }),
+    0.1,
+  );
+  return [warning?.text, smallCells?.text];
+};
+
+test.each([
+  [12, '--budget 34%, or 1.9 times the people.'],
+  [16, 'at least --budget 40%, or 2.9 times the people. Perhaps no budget is enough: --budget 50% gives about 9.4%.'],
+])('a clipped sum of 100 ±%i is priced by the cube', async (halfWidth, advice) =>
+  expect(await notesOn('SELECT kind, sum(n) FROM sale GROUP BY 1', [[100, halfWidth]])).toEqual([
+    containing(advice),
+    undefined,
+  ]),
+);
+
+test("one small group's wide mean causes no warning", async () => {
+  const cells = [2, 3, 60].map((halfWidth) => [100, halfWidth] as const);
+  expect(await notesOn('SELECT kind, avg(n) FROM sale GROUP BY 1', cells)).toEqual([undefined, undefined]);
+});
+
+test('small cells beside a large one get their price in a note, and no warning', async () => {
+  const cells = [1000, 100, 90].map((value) => [value, 12] as const);
+  expect(await notesOn('SELECT kind, sum(n) FROM sale GROUP BY 1', cells)).toEqual([
+    undefined,
+    containing('In the median row, the error is about 12%. The target of 8% takes about --budget 34%'),
+  ]);
 });

@@ -11,30 +11,33 @@ import {
   withAdvice,
   type Advice,
   type Message,
-  type Note,
 } from '@scs/protocol/core';
 import { budgetName } from '@scs/protocol/governance';
-import { leadsWithClipped, type ResultValue, type StatementResult } from '@scs/statistics/answer';
-import { total } from '@scs/statistics/numbers';
-import type { PlannedStatement, PrivateAggregate } from '@scs/planner';
+import type { StatementResult } from '@scs/statistics/answer';
+import type { PlannedStatement } from '@scs/planner';
 import { BOUND_SEARCH, TARGET_ERROR } from '@scs/statistics/tuning';
 import type { Preparation } from '../preparation.ts';
-import type { AnsweredStatement, ReleasedAnswer } from '../stored/reuse.ts';
+import type { AnsweredStatement } from '../stored/reuse.ts';
 import { finalBudgets } from '../tasks.ts';
-import { errorAt, storedErrors, worstError } from './expected-error.ts';
+import {
+  answeredError,
+  ofMedianRow,
+  ofMostRows,
+  ofTypicalCell,
+  type ColumnError,
+  type RelativeError,
+} from './answered-error.ts';
+import { errorAt } from './expected-error.ts';
+import { pricePowerOf } from './named-price.ts';
 import { largestShare, percent, roundedUp } from './rounding.ts';
 import { coarserGrouping } from './coarser-grouping.ts';
 import { scaledSums, sharesOf, type AggregateBudget } from './split.ts';
-import { judgedFor, type Pricing } from './target-error.ts';
+import { judgedFor, pricedAmong, type Pricing, type Target } from './target-error.ts';
 
-interface RelativeError {
-  /** Zero where it is not known. */
-  readonly error: number;
-  /**
-   * The error without the allowance for hidden outliers. A clearer histogram removes that
-   * allowance, so the advised budget is computed from this error.
-   */
-  readonly lasting?: number;
+/** The target by which an answer is judged, and the keys of the aggregates that have it. */
+type Judging = Target & Pick<Pricing, 'priced'>;
+
+interface Miss extends RelativeError {
   /** The share of the cells that are not suppressed, if it is known. */
   readonly shownShare?: number;
 }
@@ -51,135 +54,81 @@ const reportRhoBehind = (budget: AggregateBudget, { report }: Preparation): numb
   return budget.rho / share / shareAfterBoundSearch;
 };
 
-const budgetOf = (share: number, { period }: Pricing): Message =>
+const budgetOf = (share: number, { period }: Target): Message =>
   ifSettable(mention('budget', percent(share)), `${percent(share)} of ${budgetName(period)}`);
 
 const describeMiss = (
-  { error, lasting = error, shownShare }: RelativeError,
+  { error, lasting, shownShare }: Miss,
   budget: AggregateBudget,
   reportRho: number,
   { report }: Preparation,
-  pricing: Pricing,
+  target: Target,
 ): MissText => {
-  // Dividing the error by `factor` takes factor^2 times the budget, or `factor` times the people.
-  const factor = Math.max(lasting / pricing.error, TARGET_ERROR.missed);
-  const paidShare = reportRho / pricing.epochRho;
-  const neededShare = roundedUp(factor ** 2 * paidShare);
-  const most = largestShare(pricing);
-  const morePeople = `${roundedUp(factor)} times the people`;
+  const factor = Math.max(lasting / target.error, TARGET_ERROR.missed);
+  const power = pricePowerOf(budget);
+  const paidShare = reportRho / target.epochRho;
+  // Noise alone takes the least share, so only that can rule out every budget.
+  const leastShare = roundedUp(factor ** 2 * paidShare);
+  const neededShare = roundedUp(factor ** power * paidShare);
+  const most = largestShare(target);
+  // Twice the people do what four times the budget does.
+  const morePeople = `${roundedUp(factor ** (power / 2))} times the people`;
 
   const roughly = lasting < error ? 'at least' : 'about';
-  const opening = `about ${percent(error)}. The target of ${percent(pricing.error)} takes ${roughly}`;
-  const fault = `The error is about ${percent(error)}, and the target is ${percent(pricing.error)}.`;
+  const takes = `about ${percent(error)}. The target of ${percent(target.error)} takes`;
+  const fault = `The error is about ${percent(error)}, and the target is ${percent(target.error)}.`;
   if (neededShare <= most) {
     const remedy = moreBudget(percent(neededShare));
-    return { text: msg`${opening} ${budgetOf(neededShare, pricing)}, or ${morePeople}`, fault, remedy };
+    return { text: msg`${takes} ${roughly} ${budgetOf(neededShare, target)}, or ${morePeople}`, fault, remedy };
   }
-  const coarser = coarserGrouping(report, budget.aggregate, neededShare / most, shownShare);
+  const best = msg`${budgetOf(most, target)} gives ${roughly} ${percent(lasting * (paidShare / most) ** (1 / power))}`;
+  if (leastShare <= most) {
+    const text = msg`${takes} at least ${budgetOf(leastShare, target)}, or ${morePeople}. Perhaps no budget is enough: ${best}`;
+    return { text, fault, remedy: moreBudget(percent(leastShare)) };
+  }
+  const coarser = coarserGrouping(report, budget.aggregate, leastShare / most, shownShare);
   if (coarser) {
-    const share = Math.min(most, Math.max(paidShare, neededShare / coarser.saving));
-    const way = msg`${budgetOf(share, pricing)} without ${coarser.keys} in GROUP BY`;
-    return { text: msg`${opening} ${way}, or ${morePeople}`, fault, remedy: msg`Try ${way}.` };
+    const share = Math.min(most, Math.max(paidShare, leastShare / coarser.saving));
+    const way = msg`${budgetOf(share, target)} without ${coarser.keys} in GROUP BY`;
+    const text = msg`${takes} ${roughly} ${way}, or ${morePeople}. As it stands, no budget is enough, but ${best}`;
+    return { text, fault, remedy: msg`Try ${way}.` };
   }
   const wider = `${morePeople}, from a wider WHERE or a longer period`;
-  const best = msg`${budgetOf(most, pricing)} gives ${roughly} ${percent(lasting * Math.sqrt(paidShare / most))}`;
   const remedy = msg`Ask about ${wider}. As it stands, ${best}.`;
-  return { text: msg`${opening} ${wider}. No budget is enough, but ${best}`, fault, remedy };
+  return { text: msg`${takes} ${roughly} ${wider}. No budget is enough, but ${best}`, fault, remedy };
 };
 
 /** Describes the largest error that is clearly above the target. `spentRho` is all that is paid. */
 const worstMiss = (
   preparation: Preparation,
+  target: Judging,
   spentRho: number,
-  errorOf: (budget: AggregateBudget) => RelativeError,
+  errorOf: (budget: AggregateBudget) => Miss | undefined,
 ): MissText | undefined => {
-  const { pricing } = preparation;
-  if (!pricing) return undefined;
-  const misses = ({ error, lasting = error }: RelativeError): boolean =>
-    Number.isFinite(error) && (pricing.isRequired ? error : lasting) > TARGET_ERROR.missed * pricing.error;
+  const misses = ({ error, lasting }: Miss): boolean =>
+    Number.isFinite(error) && (target.isRequired ? error : lasting) > TARGET_ERROR.missed * target.error;
   const [worst] = finalBudgets(preparation)
-    .filter(({ aggregate }) => pricing.priced.has(aggregate.key))
-    .map((budget) => ({ budget, ...errorOf(budget) }))
-    .filter(misses)
+    .filter(({ aggregate }) => target.priced.has(aggregate.key))
+    .flatMap((budget) => {
+      const miss = errorOf(budget);
+      return miss && misses(miss) ? { budget, ...miss } : [];
+    })
     .toSorted((a, b) => b.error - a.error);
   if (!worst) return undefined;
   // Searches for keys and cells take their share of a larger budget too.
   const reportRho = Math.max(reportRhoBehind(worst.budget, preparation), spentRho);
-  return describeMiss(worst, worst.budget, reportRho, preparation, pricing);
+  return describeMiss(worst, worst.budget, reportRho, preparation, target);
 };
 
 /** The warning for a quote, where earlier Tasks show that the limit is too low. */
 export const expectedMiss = (preparation: Preparation): Message | undefined => {
-  const miss = worstMiss(preparation, 0, ({ aggregate, rho }) => ({
-    error: errorAt(aggregate, rho, judgedFor(preparation.pricing!, preparation)) ?? 0,
-  }));
-  return miss && msg`The error will be ${miss.text}.`;
-};
-
-interface PrintedCell {
-  readonly value: number;
-  readonly halfWidth: number;
-}
-
-/** An open side does not count. The half width is at most `mostSkew` times the shorter side. */
-const printedCell = (shown: ResultValue, mostSkew: number): PrintedCell | undefined => {
-  const { text, raw, interval, isFaint, mayBeBiased } = shown;
-  if (text === null || !interval || isFaint || mayBeBiased) return undefined;
-  // A shrunk number lies off its interval's middle, which would pass for a long tail.
-  const value = Number(raw ?? text);
-  const { low, high } = interval.unbiased ?? interval;
-  const sides = [value - low, high - value].filter(Number.isFinite);
-  if (sides.length === 0) return undefined;
-  const shorterSide = Math.min(...sides);
-  const limit = shorterSide === 0 ? Infinity : mostSkew * shorterSide;
-  return { value, halfWidth: Math.min(total(sides) / sides.length, limit) };
-};
-
-/** The largest error that the intervals of these columns show. Zero if they show none. */
-const printedError = ({ rows }: StatementResult, columns: readonly number[], mostSkew: number): number => {
-  const errors = columns.map((column) => {
-    const leads = leadsWithClipped({ rows }, column);
-    const cells = rows.flatMap((row) => printedCell((leads && row[column]!.clipped) || row[column]!, mostSkew) ?? []);
-    return Math.hypot(...cells.map(({ halfWidth }) => halfWidth)) / Math.hypot(...cells.map(({ value }) => value));
+  const { pricing } = preparation;
+  if (!pricing) return undefined;
+  const miss = worstMiss(preparation, pricing, 0, ({ aggregate, rho }) => {
+    const error = errorAt(aggregate, rho, judgedFor(pricing, preparation)) ?? 0;
+    return { error, lasting: error };
   });
-  return Math.max(0, ...errors.filter(Number.isFinite));
-};
-
-type Measures = PrivateAggregate['block']['measures'];
-
-/** The largest error of these measures, by their sums. Zero if it is not known. */
-const errorOfSums = (aggregate: PrivateAggregate, measures: Measures, answer: ReleasedAnswer): number => {
-  if (measures.length === 0) return 0;
-  const narrowed = { ...aggregate, block: { ...aggregate.block, measures } };
-  return worstError(narrowed, storedErrors(aggregate, answer), answer) ?? 0;
-};
-
-/**
- * A column that shows a measure directly has the error of its intervals. A computed column has the
- * error of its sums, because a difference near zero has no relative error.
- */
-const answeredError = (
-  budget: AggregateBudget,
-  { aggregates, columns }: PlannedStatement,
-  { answers, result }: AnsweredStatement,
-): RelativeError => {
-  const index = aggregates.findIndex(({ key }) => key === budget.aggregate.key);
-  const aggregate = aggregates[index];
-  if (!aggregate || result.suppressed.length === result.cells) return { error: 0 };
-  const { block } = aggregate;
-  const directColumns = [...columns.keys()].filter(
-    (i) => columns[i]!.direct && columns[i]!.measures[0]?.block === block,
-  );
-  const directError = printedError(result, directColumns, Infinity);
-
-  const directMeasures = new Set(directColumns.flatMap((i) => columns[i]!.measures.map(({ measure }) => measure)));
-  const otherMeasures = block.measures.filter((measure) => directError === 0 || !directMeasures.has(measure));
-  const otherError = errorOfSums(aggregate, otherMeasures, answers[index]!);
-  if (otherError >= directError) return { error: otherError };
-
-  const mayClip = scaledSums(budget).length > 0;
-  const lasting = mayClip ? printedError(result, directColumns, TARGET_ERROR.mostSkew) : directError;
-  return { error: directError, lasting };
+  return miss && msg`The error will be ${miss.text}.`;
 };
 
 /** Says that a lowered default limit may be why nothing is shown. */
@@ -197,17 +146,39 @@ const isMostlyMarked = ({ rows }: StatementResult): boolean => {
   return marked.length > 0 && 2 * marked.length >= numbered.length;
 };
 
-/** The note for a statement that was paid for. */
-export const missedTarget = (
+/** A budget by hand leaves no target. But a stop only guesses the price, so its answer must say if that was too low. */
+const judgingOf = ({ pricing, payments, report, budgetRequest }: Preparation): Judging | undefined => {
+  const { defaultTarget } = budgetRequest;
+  const followsStop = payments.values().some(({ search, answer }) => search && !answer);
+  return defaultTarget && followsStop ? { ...defaultTarget, priced: pricedAmong(report, defaultTarget) } : pricing;
+};
+
+/** The notes for a statement that was paid for. */
+export const targetNotes = (
   preparation: Preparation,
   statement: PlannedStatement,
   answered: AnsweredStatement,
   spentRho: number,
-): Note | undefined => {
-  if (isMostlyMarked(answered.result)) return undefined;
+): Pick<AnsweredStatement, 'missedTarget' | 'smallCells'> => {
+  const target = judgingOf(preparation);
+  if (!target || isMostlyMarked(answered.result)) return {};
   const shownShare = 1 - answered.result.suppressed.length / answered.result.cells;
-  if (shownShare === 0) return lowLimitNote(preparation, statement);
-  const errorOf = (budget: AggregateBudget) => ({ ...answeredError(budget, statement, answered), shownShare });
-  const miss = worstMiss(preparation, spentRho, errorOf);
-  return miss && withAdvice(noteOf('target-missed', msg`The error is ${miss.text}.`), miss.fault, miss.remedy);
+  if (shownShare === 0) return { missedTarget: lowLimitNote(preparation, statement) };
+  const errorBy = (errorOf: ColumnError, budget: AggregateBudget): Miss => ({
+    ...answeredError(budget, statement, answered, errorOf),
+    shownShare,
+  });
+  const judged = (budget: AggregateBudget) => errorBy(target.isRequired ? ofTypicalCell : ofMostRows, budget);
+  const miss = worstMiss(preparation, target, spentRho, judged);
+  // Most tables of categories have small cells, so a warning on them would soon be ignored.
+  const ofSmallCells = worstMiss(preparation, target, spentRho, (budget) => {
+    const median = errorBy(ofMedianRow, budget);
+    return median.lasting > TARGET_ERROR.missed * judged(budget).lasting ? median : undefined;
+  });
+  return {
+    missedTarget: miss && withAdvice(noteOf('target-missed', msg`The error is ${miss.text}.`), miss.fault, miss.remedy),
+    smallCells:
+      ofSmallCells &&
+      noteOf('small-cells', msg`Most cells are small. In the median row, the error is ${ofSmallCells.text}.`),
+  };
 };

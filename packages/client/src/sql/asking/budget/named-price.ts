@@ -1,7 +1,7 @@
 /**
  * Tells a refused question what would give it the target error. A first Task shows too little for an exact forecast.
  * So a price is named only if a cautious forecast reaches the target, and all budgets are ruled out only if the most
- * hopeful one misses it. In between, the advice says that it can't tell.
+ * hopeful one misses it. In between, the advice says that it can't tell, and names a budget whose answer can.
  */
 import { ifSettable, mention, msg, type Message } from '@scs/protocol/core';
 import type { Report } from '@scs/planner';
@@ -13,6 +13,7 @@ import {
   leastError,
   rhoForError,
   visiblePart,
+  worstCaseFactor,
   type Knowledge,
 } from './expected-error.ts';
 import { largestShare, percent } from './rounding.ts';
@@ -31,6 +32,10 @@ const OTHER_WAYS = 'coarser cells or a longer period';
 /** A first Task's noise hides the far tail, so what clipping takes is partly a guess. */
 const restsOnTail = ({ sums }: AggregateBudget): boolean =>
   scaledSums({ sums }).some((i) => sums[i]!.source !== 'given');
+
+/** The price grows with this power of the accuracy. Where people are clipped, more budget also raises the bound. */
+export const pricePowerOf = ({ sums }: AggregateBudget): number =>
+  sums.some(({ source, choice }) => source === 'unknown' || (choice && choice.doubt > 0)) ? TARGET_ERROR.pricePower : 2;
 
 /**
  * The least error that a budget can give, whose forecast is `foretold`. That forecast is exact unless it has guessed
@@ -56,17 +61,22 @@ export const priceAdvice = (limit: AggregateBudget, error: number, pricing: Pric
   if (foretold === undefined)
     return msg`The Vaults hold too few people for it. It needs a larger ${mention('budget')} or coarser cells.`;
   const larger = msg`It needs a larger ${mention('budget')}, ${OTHER_WAYS}.`;
-  if (foretold === Infinity) {
-    const usualRho = refused.budgetRequest.rho;
-    const usual = msg`Try ${mention('budget', percent(usualRho / pricing.epochRho))}, ${OTHER_WAYS}.`;
-    const advice = refused.limit < usualRho ? ifSettable(usual, larger) : larger;
-    return msg`Too few people stand out from the noise to name a price. ${advice}`;
-  }
-  // The forecast keeps the doubt of today's histogram, but a larger budget buys a clearer one.
+  const tryWith = (part: number): Message =>
+    ifSettable(msg`Try ${mention('budget', percent(part))}, ${OTHER_WAYS}.`, larger);
+  const usualRho = refused.budgetRequest.rho;
+  const usual = refused.limit < usualRho ? tryWith(usualRho / pricing.epochRho) : undefined;
+  if (foretold === Infinity) return msg`Too few people stand out from the noise to name a price. ${usual ?? larger}`;
+
   const { pricePower } = TARGET_ERROR;
-  const scaledRho = pricing.isRequired ? Infinity : rho * (error / pricing.error) ** pricePower;
-  const foretoldRho = foretold > pricing.error ? Infinity : rhoForError(aggregate, pricing.error, mostRho, refused);
-  const needed = Math.min(foretoldRho, scaledRho) / ofWhole;
+  const priceOf = (wanted: number): number => {
+    // The forecast keeps the doubt of today's histogram, but a larger budget buys a clearer one.
+    const scaledRho = pricing.isRequired ? Infinity : rho * (error / wanted) ** pricePower;
+    const foretoldRho = foretold > wanted ? Infinity : rhoForError(aggregate, wanted, mostRho, refused);
+    return Math.min(foretoldRho, scaledRho) / ofWhole;
+  };
+  // A first Task sees no cells. A price for the guessed ones alone would leave a series of equal cells far too noisy.
+  const worstCase = worstCaseFactor(aggregate, refused);
+  const needed = priceOf(pricing.error * (pricing.isRequired ? 1 : Math.min(1, TARGET_ERROR.inEqualCells / worstCase)));
   const unless = restsOnTail(limit) ? ', unless a few people add far more than the rest' : '';
   if (needed <= most) {
     const enough = msg`About ${mention('budget', percent(needed))} would give ±${percent(pricing.error)}${unless}.`;
@@ -80,6 +90,8 @@ export const priceAdvice = (limit: AggregateBudget, error: number, pricing: Pric
     return msg`No budget is enough.${even} It needs ${otherWays}.`;
   }
   const cautious = pricing.isRequired ? foretold : Math.min(foretold, error * (rho / mostRho) ** (1 / pricePower));
-  const outlook = ifSettable(msg` With ${whole}, expect ±${percent(cautious)} or better${unless}.`);
-  return msg`Too little is known to name a price.${outlook} It needs less with ${otherWays}.`;
+  const outlook = ifSettable(msg` With ${whole}, expect ±${percent(worstCase * cautious)} or better${unless}.`);
+  const hopeful = priceOf(pricing.error);
+  const advice = usual ?? (hopeful <= most ? tryWith(hopeful) : msg`It needs less with ${otherWays}.`);
+  return msg`Too little is known to name a price.${outlook} ${advice}`;
 };

@@ -19,6 +19,7 @@ import {
   errorAt,
   expectedSizes,
   histogramsOf,
+  knowsCells,
   leastError,
   rhoForError,
   storedErrors,
@@ -264,6 +265,12 @@ const likelyRhoOf = (pricing: Pricing, limit: AggregateBudget, knowledge: Knowle
   return pricing.isRequired ? withHistograms : Math.min(withHistograms, guess);
 };
 
+/** A stop must be cheap, so the count that only suppresses then gets no part of its own beside several sums. */
+const histogramsToPlan = (aggregate: PrivateAggregate, pricing: Pricing, report: Report): number => {
+  const measured = measuredIn(aggregate);
+  return pricing.mayStop && plansWith(report, 'frugalDefault') && measured > 1 ? measured : aggregate.sums.length;
+};
+
 /**
  * Decides which aggregates are priced, and which sums must be sized first. `likely` has the budgets
  * that the aggregates will probably take. A missing histogram gets `BOUND_SEARCH.share` of that.
@@ -284,14 +291,15 @@ export const pricingFor = (
     const keys = isNeeded || maySave ? sumsToSize(limit, knowledge) : [];
     for (const key of keys) toSize.add(key);
     // A question that is asked again after its first Task must be priced alike.
-    const hasEarlierAnswer = limit.aggregate.sumKeys.some((key) => knowledge.earlier.get(key)?.cellSize !== undefined);
+    const hasEarlierAnswer = knowsCells(limit.aggregate, knowledge);
     if (maySave && !isNeeded && (keys.length > 0 || !hasEarlierAnswer)) sizedToSave.add(limit.aggregate.key);
   }
   const sparePart = sparePartOf(target, report);
   const pricing = { ...target, mayStop: mayStop(target, report), sparePart, priced, toSize, sizedToSave };
-  const rhos = limits.map((limit) =>
-    Math.min(limit.rho, Math.max(likelyRhoOf(pricing, limit, knowledge), leastSearchOf(limit.sums.length))),
-  );
+  const rhos = limits.map((limit) => {
+    const least = leastSearchOf(histogramsToPlan(limit.aggregate, pricing, report));
+    return Math.min(limit.rho, Math.max(likelyRhoOf(pricing, limit, knowledge), least));
+  });
   return { pricing, likely: budgetsOf(limits, rhos, target.leastCharge / BOUND_SEARCH.share, knowledge) };
 };
 

@@ -59,6 +59,8 @@ export interface AnsweredStatement {
   readonly result: StatementResult;
   /** Set if it was paid for just now, and its error is above the target. */
   readonly missedTarget?: Note | undefined;
+  /** The same for the error of its median row, if that is far larger. */
+  readonly smallCells?: Note | undefined;
   readonly adding?: Adding | undefined;
 }
 
