@@ -368,6 +368,14 @@ export const BENCHMARKS: readonly Benchmark[] = [
     run: async ({ people, hasPeers }) => (await import('./joins/benchmark.ts')).joins(people, hasPeers),
   }),
   benchmark({
+    name: 'campaign',
+    summary: "an ad campaign's lift and last touch beside their floors, and the budget of all its questions",
+    needs: 'nothing',
+    full: { people: [20_000, 200_000], runs: 20, searches: 3 },
+    quick: { people: [2000], runs: 1, searches: 1 },
+    run: async ({ people, ...repeats }) => (await import('./campaign/benchmark.ts')).campaign(people, repeats),
+  }),
+  benchmark({
     name: 'lookalike',
     summary: 'the AUC of a model from a list of 5,000 among 100,000 people, beside pooled training',
     needs: 'nothing',

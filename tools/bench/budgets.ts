@@ -29,6 +29,7 @@ const POLICIES = {
   'sql-again': ['production'],
   'sql-counts': ['production'],
   tpch: ['production'],
+  campaign: ['production', 'study'],
   adjusted: ['study'],
   flchain: ['study'],
 } as const;

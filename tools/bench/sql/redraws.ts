@@ -1,9 +1,64 @@
 /** Answers one question of files many times, by drawing noise again over the same exact sums. */
 import { ignoring } from '@scs/client/core';
 import { loadPostgres } from '@scs/client/postgres';
-import { ask, type QuoteOptions, type ReportAnswer, type StatementResult } from '@scs/client/sql';
+import {
+  ask,
+  type QuoteOptions,
+  type ReportAnswer,
+  type ReportQuote,
+  type StatementResult,
+  type TaskRunner,
+} from '@scs/client/sql';
 import type { Policy } from '@scs/protocol/governance';
-import { clippedTruth, LocalGroup, Trial, type TrialRecords } from '@scs/trial';
+import { clippedTruth, LocalGroup, Trial, type FileRecords } from '@scs/trial';
+
+export interface Repeats {
+  readonly runs: number;
+  /** The runs share this many searches for bounds. Each new bound means reading the records again. */
+  readonly searches?: number;
+}
+
+/** Keeps the exact sums of all its questions. */
+export class Redrawer {
+  readonly group: LocalGroup;
+  readonly #trial: Trial;
+
+  constructor(records: FileRecords, policy: Policy) {
+    const vaults = records.vaults().map(({ vault, tables }) => ({
+      vault,
+      domain: tables[0]!,
+      tables: tables.slice(1),
+      snapshot: records.snapshots.get(vault),
+    }));
+    this.group = new LocalGroup({ catalogue: records.catalogue, policy, vaults });
+    this.#trial = new Trial(records, policy);
+  }
+
+  quote(text: string, options: QuoteOptions): Promise<ReportQuote> {
+    return this.#trial.quote({ text, name: 'statement' }, options);
+  }
+
+  /** A run that is refused as too noisy is left out of the result. */
+  async answers({ preparation }: ReportQuote, { runs, searches = runs }: Repeats): Promise<ReportAnswer[]> {
+    const postgres = await loadPostgres();
+    // The seed includes `runs`, so that a long measurement never reuses the noise of the short
+    // runs on which constants were tuned.
+    const runnerOf = (run: number) => this.group.runner({ seed: `${run} of ${runs}`, noise: 'normal' });
+    const answers: ReportAnswer[] = [];
+    for (let run = 0; run < runs; run++) {
+      const own = runnerOf(run);
+      const runner = run < searches ? own : withSearchOf(runnerOf(run % searches), own);
+      const answer = await ask(preparation, runner, postgres).catch(ignoring('AccuracyUnreachable'));
+      if (answer) answers.push(answer);
+    }
+    return answers;
+  }
+}
+
+const withSearchOf = (searching: TaskRunner, answering: TaskRunner): TaskRunner => ({
+  stored: (report) => searching.stored(report),
+  run: (request) => (request.purpose === 'answer' ? answering : searching).run(request),
+});
 
 export interface Redraw {
   readonly answer: ReportAnswer;
@@ -13,33 +68,23 @@ export interface Redraw {
   readonly clipped: StatementResult;
 }
 
-/** Each Vault must have one table. A run that is refused as too noisy is left out of the result. */
+/** The answers of a `Redrawer`, each beside SCS's own result without noise. */
 export const redraws = async (
-  records: TrialRecords,
+  records: FileRecords,
   policy: Policy,
   text: string,
   options: QuoteOptions,
   runs: number,
 ): Promise<Redraw[]> => {
-  const postgres = await loadPostgres();
-  const { preparation } = await new Trial(records, policy).quote({ text, name: 'statement' }, options);
-  const { report } = preparation;
-  return records.withSnapshots(report, async (snapshots) => {
-    const vaults = records
-      .vaults(report)
-      .map(({ vault, tables }) => ({ vault, domain: tables[0]!, snapshot: snapshots.get(vault) }));
-    const group = new LocalGroup({ catalogue: records.catalogue, policy, vaults });
-    const [truth] = await group.truth(report, postgres);
-    const draws: Redraw[] = [];
-    for (let run = 0; run < runs; run++) {
-      // The seed includes `runs`, so that a long measurement never reuses the noise of the short
-      // runs on which constants were tuned.
-      const runner = group.runner({ seed: `${run} of ${runs}`, noise: 'normal' });
-      const answer = await ask(preparation, runner, postgres).catch(ignoring('AccuracyUnreachable'));
-      if (!answer) continue;
-      const clipped = await clippedTruth({ group, report, answer }, 0);
-      draws.push({ answer, result: answer.statements[0]!.result, truth: truth!, clipped });
-    }
-    return draws;
-  });
+  const redrawer = new Redrawer(records, policy);
+  const { group } = redrawer;
+  const quote = await redrawer.quote(text, options);
+  const { report } = quote.preparation;
+  const [truth] = await group.truth(report, await loadPostgres());
+  const draws: Redraw[] = [];
+  for (const answer of await redrawer.answers(quote, { runs })) {
+    const clipped = await clippedTruth({ group, report, answer }, 0);
+    draws.push({ answer, result: answer.statements[0]!.result, truth: truth!, clipped });
+  }
+  return draws;
 };

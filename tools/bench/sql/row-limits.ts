@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { quantilesOf } from '@scs/statistics/internal/answer/clipping/restored-sum.ts';
 import { seededNormal, seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
-import { fileRecords, productionPolicy, studyPolicy, type TrialRecords } from '@scs/trial';
+import { fileRecords, productionPolicy, studyPolicy, type FileRecords } from '@scs/trial';
 import { compared, coverageOf, holds, type Compared } from '../../../test/sql/coverage.ts';
 import { redraws, type Redraw } from './redraws.ts';
 
@@ -111,11 +111,11 @@ const figuresOf = (draws: readonly Redraw[]): string[] => {
   return Object.values(shares).map(percent);
 };
 
-const proposedLimit = ({ catalogue }: TrialRecords): number | undefined =>
+const proposedLimit = ({ catalogue }: FileRecords): number | undefined =>
   catalogue.domains.find((domain) => domain.maxRows)?.maxRows;
 
 /** Replaces the proposed limit by `maxRows`, or removes it. */
-const withRowLimit = (records: TrialRecords, maxRows: number | undefined): TrialRecords => {
+const withRowLimit = (records: FileRecords, maxRows: number | undefined): FileRecords => {
   const domains = records.catalogue.domains.map(({ maxRows: proposed, ...domain }) =>
     proposed && maxRows ? { ...domain, maxRows } : domain,
   );
