@@ -4,7 +4,7 @@ import type { FitOptions } from '@scs/client';
 import { UsageError } from '@scs/client/errors';
 import { fitSpecOf } from '@scs/client/fit';
 import type { SqlSource } from '@scs/client/planner';
-import { DEFAULT_BUDGET_PERCENT } from '@scs/client/sql';
+import { DEFAULT_BUDGET_PERCENT, expectationsIn } from '@scs/client/sql';
 import { lacking, outputOption, type InvocationOf, type Options } from '../shell/command.ts';
 import { GENESIS_OPTIONS, KUBE_OPTIONS } from '../shell/options.ts';
 import { LOOKUP_OPTION } from '../sql/lookups.ts';
@@ -54,12 +54,6 @@ export const FIT_OPTIONS = {
 } satisfies Options;
 export type FitInvocation = InvocationOf<typeof FIT_OPTIONS>;
 
-const expectationOf = (text: string): [name: string, value: string] => {
-  const at = text.lastIndexOf('=');
-  if (at < 1) throw new UsageError(`--expect takes NAME=VALUE, as in died=7%, and not ${text}.`);
-  return [text.slice(0, at).trim(), text.slice(at + 1)];
-};
-
 const KINDS = fitKinds.filter((kind) => kind !== 'trees');
 
 /** Parses the kind of the fit and its options. Throws UsageError. */
@@ -84,7 +78,7 @@ export const fitOptions = (invocation: FitInvocation): FitOptions => {
   return {
     ...asking,
     ...fit,
-    expect: Object.fromEntries(invocation.texts('expect').map(expectationOf)),
+    expect: expectationsIn(invocation.texts('expect')),
     clip: invocation.flag('clip'),
   };
 };

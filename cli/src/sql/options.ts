@@ -35,6 +35,16 @@ export const TASK_OPTIONS = {
   name: { value: 'NAME', help: 'the name of the Task' },
 } satisfies Options;
 
+export const EXPLAIN_OPTIONS = {
+  explain: {
+    help: 'spend nothing: show cost, privacy loss, the expected errors, and the effect that a lift can detect',
+  },
+  expect: {
+    value: 'NAME=VALUE',
+    help: 'with --explain, for a lift: people=20000, holdout=10%, rate=5%, lift=1.5 or amount=4+-12; repeatable',
+  },
+} satisfies Options;
+
 export const QUESTIONS_OPTION = {
   questions: {
     value: 'N',

@@ -4,7 +4,7 @@ import { MAPPING_OPTIONS } from '../import/mapping.ts';
 import { outputOption, type Invocation, type Options } from '../shell/command.ts';
 import { GENESIS_OPTIONS, KUBE_OPTIONS } from '../shell/options.ts';
 import { LOOKUP_OPTION, MODEL_OPTION } from '../sql/lookups.ts';
-import { BOUND_OPTIONS, QUESTIONS_OPTION } from '../sql/options.ts';
+import { BOUND_OPTIONS, EXPLAIN_OPTIONS, QUESTIONS_OPTION } from '../sql/options.ts';
 import { NOTES_OPTION } from '../sql/notes-option.ts';
 
 export const TRY_OPTIONS = {
@@ -35,6 +35,7 @@ export const TRY_OPTIONS = {
   budget: { value: 'PERCENT', help: 'spend this share of your budget' },
   epsilon: { value: 'E', help: 'in place of --budget: epsilon of the whole report in each Vault' },
   ...BOUND_OPTIONS,
+  ...EXPLAIN_OPTIONS,
   usage: { value: 'USAGE', help: 'whose budget is spent (default analytics)' },
   vaults: { value: 'CHOICE', help: 'ask only these Vaults, such as north/main' },
   minimum: { value: 'N', help: "suppress cells of fewer people (default: the policy's minimum)" },

@@ -11,6 +11,7 @@ import { briefNotes, FORMATS, printAnswer, type PrintableAnswer } from '@scs/cli
 import { lacking, quietIfInterrupted, type Invocation, type InvocationOf } from '../shell/command.ts';
 import { formatOf } from '../shell/options.ts';
 import { DATA_FILE_NAME, ownDataAdvice } from '../shell/suggestion.ts';
+import { expectOption, printExplanation } from '../sql/explain.ts';
 import { lookupsOption, modelsOption } from '../sql/lookups.ts';
 import { askOptions, runsOption, sourceOption } from '../sql/options.ts';
 import { openRecords, textToLoadFor } from './open.ts';
@@ -105,8 +106,11 @@ const run = async (invocation: TryInvocation): Promise<void> => {
     isBrief: isBrief(invocation),
     onNotes: (notes) => fileNotes.push(...notes),
   };
-  const options = trialOptions(invocation, hooks);
+  const options = { ...trialOptions(invocation, hooks), expect: expectOption(invocation) };
   const source = await sourceOf(invocation);
+  const explains = invocation.flag('explain');
+  if (explains && (!source || format === 'csv' || options.runs))
+    throw new UsageError('--explain takes a statement, and goes with neither --runs nor -o csv.');
   const lookups = await lookupsOption(invocation);
   const models = await modelsOption(invocation);
   using opened = await openTrial(invocation, source && { ...source, models }, hooks);
@@ -117,7 +121,9 @@ const run = async (invocation: TryInvocation): Promise<void> => {
     printAnswer(printer, format, { ...answer, fileNotes });
     return answer.trial;
   };
-  if (source) await askAndPrint(source);
+  if (source && explains)
+    printExplanation(invocation, format, await opened.trial.quote({ ...source, lookups, models }, options));
+  else if (source) await askAndPrint(source);
   else if (invocation.flag('console') || !terminal) await runConsole(invocation, opened);
   else await runPrompt(invocation, terminal, opened.trial, (text) => askAndPrint({ text, name: 'The statement' }));
 };

@@ -61,6 +61,7 @@ const AskFields = z
       z.array(z.record(text, z.union([z.string(), z.number(), z.bigint(), z.boolean()]).nullish())),
     ),
     models: z.record(text, z.looseObject({})),
+    expect: z.record(z.string(), z.union([z.string(), z.number()])),
     fresh: z.boolean(),
     waitForApproval: z.boolean(),
     today: text,
@@ -83,7 +84,6 @@ const FitSchema = AskFields.omit({ within: true, questions: true, bounds: true, 
   .extend({
     ...FitSpec.omit({ columns: true, method: true, revision: true }).shape,
     clip: z.boolean().optional(),
-    expect: z.record(z.string(), z.union([z.string(), z.number()])).optional(),
   })
   .check(hasOneBudget);
 

@@ -12,7 +12,7 @@ export type {
   Weighting,
 } from '@scs/statistics/estimates';
 export type { Client, CodedError, ProofCheck, TaskReference, Verification } from './api/client.ts';
-export type { ExpectedError, Explanation, FitExplanation } from './api/explanation.ts';
+export type { ExpectedError, Explanation, FitExplanation, LiftForecast } from './api/explanation.ts';
 export type { Fit, PlainFit } from './api/fit.ts';
 export type { AskOptions, ConnectOptions, FitOptions, Progress, Spending, WaitOptions } from './api/options.ts';
 export type { Table } from './api/table.ts';

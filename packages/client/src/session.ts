@@ -54,6 +54,7 @@ import type { PostProcessor } from './sql/asking/post-processor.ts';
 import { spendingAt, spendingOn, Tally, type Cap, type Spent } from './sql/asking/budget/cap.ts';
 import { clusterRunner, OpenedResults, type Connection } from './sql/asking/cluster-runner.ts';
 import { waitForResult } from './sql/asking/waiting.ts';
+import { withLifts } from './sql/asking/lift/forecast.ts';
 import { placedReport, placementOf } from './sql/asking/placed-report.ts';
 import { domainObject, withCellLosses } from './sql/asking/quote-context.ts';
 import { notesOfTask, quoteOf, type ReportQuote } from './sql/asking/quote.ts';
@@ -242,8 +243,8 @@ export class Session {
   /** Prices a question, and pays nothing. Waits for an equal question that is under way. */
   async quote(source: ReportSource, options: QuoteOptions = {}): Promise<ReportQuote> {
     const question = await this.#planReport(source, options);
-    const { quote } = await this.#quoteReport(question, { ...options, waitForApproval: false });
-    return quote;
+    const { quote, runner } = await this.#quoteReport(question, { ...options, waitForApproval: false });
+    return withLifts(quote, options.expect, runner);
   }
 
   async #quoteReport({ report: planned, rules }: PlannedReport, options: QuoteOptions): Promise<QuotedReport> {

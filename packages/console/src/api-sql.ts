@@ -41,13 +41,15 @@ export interface SqlQuestion {
   readonly vaults?: string;
   /** The fewest Vaults that must answer. */
   readonly quorum: string;
+  /** Figures for the forecast of a lift, as in `people=20000; rate=5%`. They change no answer. */
+  readonly expect?: string | undefined;
   /** Whether to ask again even if the answer is stored. */
   readonly fresh: boolean;
   /** Fits this model to the statement's rows. */
   readonly fit?: FitChoice | undefined;
 }
 /** All that a question has beside its text, and that a saved file keeps. */
-export type QuestionSettings = Omit<SqlQuestion, 'sql' | 'namespace' | 'fresh'>;
+export type QuestionSettings = Omit<SqlQuestion, 'sql' | 'namespace' | 'fresh' | 'expect'>;
 export interface SqlRefusal {
   readonly code: string;
   readonly message: string;
@@ -73,6 +75,13 @@ export interface ExpectedError extends Unit {
   /** The error as a share of a typical cell, once its size is known. */
   readonly percent?: number | undefined;
 }
+/** Which effect a lift can detect, in sentences. */
+export interface LiftView {
+  readonly column: string;
+  readonly verdict: string;
+  readonly assumes: readonly string[];
+  readonly smaller?: { readonly heading: string; readonly remedies: readonly string[] };
+}
 export interface SqlEstimate {
   readonly price: string;
   /** Whether every answer is stored, so that nothing is paid. */
@@ -92,6 +101,7 @@ export interface SqlEstimate {
     readonly title?: string | undefined;
     readonly cells: number;
     readonly errors: readonly ExpectedError[];
+    readonly lifts?: readonly LiftView[] | undefined;
     readonly warnings: readonly string[];
   }[];
 }

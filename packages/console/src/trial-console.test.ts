@@ -62,6 +62,20 @@ test('every starter can be asked', async () => {
     expect(await api.quote(questionOf(sql))).toMatchObject({ estimate: { obstacle: undefined } });
 });
 
+test('a lift says what it can detect, under the figures of its field', async () => {
+  const meanIn = (sex: string): string => `sample_avg(smoker::int) FILTER (WHERE sex = '${sex}')`;
+  const question = questionOf(`SELECT ${meanIn('M')} - ${meanIn('F')} AS lift FROM records`);
+  const lift = {
+    column: 'lift',
+    verdict: expect.stringMatching(/detects a lift of [\d.]+ points/),
+    assumes: ['6,000 people.', 'A random holdout of 50%.', expect.stringContaining('"Expected of a lift"')],
+  };
+  expect(await api.quote({ ...question, expect: 'people=6000; holdout = 50%;' })).toMatchObject({
+    estimate: { statements: [{ lifts: [lift] }] },
+  });
+  await expect(api.quote({ ...question, expect: 'people' })).rejects.toThrow('"Expected of a lift" takes NAME=VALUE');
+});
+
 test("the table of two files is offered as records, and one file's name is refused before it is asked", async () => {
   expect(await api.quote(questionOf('SELECT count(*) FROM south'))).toMatchObject({
     refusal: { message: 'There is no table south. The tables are purchase, records.' },

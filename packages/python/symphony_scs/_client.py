@@ -42,6 +42,7 @@ class Options(_TaskOptions, total=False):
     questions: int
     bounds: Mapping[str, float]
     models: Mapping[str, Fit | Model]
+    expect: Mapping[str, str | float]
 
 
 class FitOptions(ModelOptions, _TaskOptions):

@@ -112,14 +112,19 @@ const withNormalNoise = (task: LocalTask, exact: readonly bigint[], seed: string
 /** The size of the cache of resolved Tasks. Draws that choose the same bounds ask the same Task. */
 const KEPT_TASKS = 256;
 
+/** Gives a Task's numbers before the noise. */
+type AddingUp = (task: LocalTask) => Promise<readonly bigint[]>;
+
 export class LocalGroup {
   readonly #terms: LocalTerms;
+  readonly #addUp: AddingUp;
   readonly #exact = new Map<string, readonly bigint[]>();
   readonly #tasks = new Map<string, LocalTask>();
 
-  /** The caller closes the Vaults' snapshots. Several groups may share them. */
-  constructor(terms: LocalTerms) {
+  /** The caller closes the Vaults' snapshots. Several groups may share them. A simulation gives its own `addUp`. */
+  constructor(terms: LocalTerms, addUp: AddingUp = exactNumbers) {
     this.#terms = terms;
+    this.#addUp = addUp;
   }
 
   /** The noise and the minimum that this report's Tasks will have. Throws ScsError. */
@@ -218,7 +223,7 @@ export class LocalGroup {
 
   async #exactNumbers(task: LocalTask): Promise<readonly bigint[]> {
     const key = exactKey(task);
-    const numbers = this.#exact.get(key) ?? (await exactNumbers(task));
+    const numbers = this.#exact.get(key) ?? (await this.#addUp(task));
     this.#exact.set(key, numbers);
     return numbers;
   }

@@ -27,6 +27,7 @@ import {
   shownTable,
   termsOf,
   withCellLosses,
+  withLifts,
   type PrintableAnswer,
   type ReportQuote,
   type QuoteOptions,
@@ -302,7 +303,7 @@ export class Trial {
 
   /** The price and the errors that a group would quote. Throws ScsError. */
   async quote(source: SqlSource, options: QuoteOptions = {}): Promise<ReportQuote> {
-    return this.#quoted(await this.#planned(source, options), options);
+    return withLifts(await this.#quoted(await this.#planned(source, options), options), options.expect);
   }
 
   /** Throws ScsError, or the reason of `options.signal`. */

@@ -1,5 +1,6 @@
 /** `sql`: asks statements and prints their answers. */
 import { distinctNotes } from '@scs/protocol/core';
+import type { AskOptions } from '@scs/client';
 import { requireKeys, UsageError, withTexts } from '@scs/client/core';
 import { askCluster, isOffline } from '@scs/client/cluster';
 import {
@@ -9,8 +10,6 @@ import {
   placementOf,
   DEFAULT_BUDGET_PERCENT,
   DEFAULT_ERROR,
-  explainLines,
-  explanationOf,
   Session,
   termsOf,
   FORMATS,
@@ -23,10 +22,12 @@ import { defineCommand, outputOption, printable, type InvocationOf, type Options
 import { formatOf, GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts';
 import { catalogueInUse } from '../../sql/catalogue-in-use.ts';
 import { destinationOption } from '../../sql/destination.ts';
+import { expectOption, printExplanation } from '../../sql/explain.ts';
 import { LOOKUP_OPTION, lookupsOption, MODEL_OPTION, modelsOption } from '../../sql/lookups.ts';
 import {
   askOptions,
   BOUND_OPTIONS,
+  EXPLAIN_OPTIONS,
   progressPrinter,
   QUESTIONS_OPTION,
   sourceOption,
@@ -48,7 +49,7 @@ const OPTIONS = {
   epsilon: { value: 'E', help: 'in place of --budget: epsilon of the whole report in each Vault' },
   ...BOUND_OPTIONS,
   fresh: { help: 'ask again, although an answer and its bounds are stored' },
-  explain: { help: 'spend nothing: show cost, privacy loss and the expected error of each column' },
+  ...EXPLAIN_OPTIONS,
   check: {
     help: 'spend nothing: exit code 0 if the statements can be asked; needs no keys, and with --catalogue no cluster',
   },
@@ -94,14 +95,14 @@ const check = async (invocation: Given, source: SqlSource, format: string): Prom
   else invocation.out(successLine(statements.length));
 };
 
-const explain = async (invocation: Given, source: SqlSource, format: string): Promise<void> => {
+const explain = async (invocation: Given, source: SqlSource, format: string, options: AskOptions): Promise<void> => {
   const session = new Session(invocation, {
     offline: isOffline(invocation),
     rules: (settings, genesis) =>
       rulesWithOverride(withTexts(invocation, { namespace: settings.text('namespace') }), genesis),
   });
-  const quote = await session.quote(source, { ...askOptions(invocation), onProgress: progressPrinter(invocation) });
-  invocation.out(format === 'json' ? JSON.stringify(explanationOf(quote), null, 2) : explainLines(quote).join('\n'));
+  const quote = await session.quote(source, { ...options, onProgress: progressPrinter(invocation) });
+  printExplanation(invocation, format, quote);
 };
 
 /** Asks the group, and prints the answer or writes it to --out. */
@@ -109,7 +110,7 @@ const ask = async (
   invocation: Given,
   source: SqlSource,
   format: (typeof FORMATS)[number],
-  options: ReturnType<typeof askOptions>,
+  options: AskOptions,
 ): Promise<void> => {
   requireKeys(invocation);
   const today = todayOption(invocation);
@@ -132,7 +133,7 @@ const ask = async (
 
 const run = async (invocation: Given): Promise<void> => {
   const format = formatOf(invocation, FORMATS);
-  const options = askOptions(invocation);
+  const options = { ...askOptions(invocation), expect: expectOption(invocation) };
   const explains = invocation.flag('explain');
   const checks = invocation.flag('check');
   if (explains && checks) throw new UsageError('Give --explain or --check, not both.');
@@ -145,7 +146,7 @@ const run = async (invocation: Given): Promise<void> => {
     models: await modelsOption(invocation),
   };
   if (checks) return check(invocation, source, format);
-  if (explains) return explain(invocation, source, format);
+  if (explains) return explain(invocation, source, format, options);
   if (invocation.text('catalogue') !== undefined) throw new UsageError('--catalogue goes with --check or --explain.');
   return ask(invocation, source, format, options);
 };

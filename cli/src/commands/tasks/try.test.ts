@@ -100,6 +100,17 @@ describe('files', () => {
       expect(Math.abs(Math.log2(widthOf(printed[1] ?? '') / widthOf(error)))).toBeLessThan(1);
     });
 
+  test.each([
+    [['--explain'], 0, /^Read .*$/],
+    [['--explain', '--expect', 'people=5'], 0, /--expect changes nothing/],
+    [['--expect', 'people=5'], 2, /--expect goes with --explain/],
+    [['--explain', '--runs', '5'], 2, /neither --runs/],
+  ])('%j quotes a count, or says why not', async (flags, code, problem) => {
+    const run = await symphony(['try', ...data(north), ...flags, 'SELECT count(*) FROM patient']);
+    expect(run).toMatchObject({ code, err: expect.stringMatching(problem) });
+    expect(run.out.includes('expected error in each cell')).toBe(code === 0);
+  });
+
   test('a plain answer has two lines beside its table, and none about another column or NULL', async () => {
     const { out, err } = await symphony([
       'try',

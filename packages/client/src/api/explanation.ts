@@ -14,6 +14,59 @@ export interface ExpectedError {
   readonly percent?: number;
 }
 
+/** A figure that the forecast of a lift rests on. */
+export interface Assumption {
+  readonly value: number;
+  readonly source: 'expected' | 'counted' | 'size bands' | 'guessed';
+  /** The Task that counted it. */
+  readonly task?: string;
+}
+
+/** One way to detect a smaller effect, with all else as it is. */
+export interface Remedy {
+  /** Null if even `most` is not enough. */
+  readonly needed: number | null;
+  readonly most: number;
+  readonly effectAtMost: number | null;
+}
+
+/** An effect is a difference of two means. For a rate, 0.02 is two points. */
+export interface Detection {
+  /** The least effect whose interval lies above zero in 8 of 10 campaigns. Null if there is none. */
+  readonly effect: number | null;
+  readonly assumes: {
+    readonly people: Assumption;
+    /** The share of the people who are held out. */
+    readonly holdout: Assumption;
+    /** The values that one person can have. */
+    readonly range: { readonly low: number; readonly high: number };
+    /** Without the campaign. Where one is null, the hardest case counts. */
+    readonly mean: number | null;
+    readonly deviation: number | null;
+  };
+  readonly smaller: {
+    /** The lift that you expect, or else half of the detectable one. */
+    readonly effect: number;
+    readonly isExpected: boolean;
+    /** The chance to detect it with nothing changed. */
+    readonly chance: number;
+    /** In rho. */
+    readonly budget: Remedy;
+    readonly holdout: Remedy;
+    readonly people: Remedy;
+  };
+}
+
+/** A column that compares the `sample_avg` of two groups. */
+export interface LiftForecast {
+  readonly column: string;
+  readonly rows: number;
+  /** Whether each person's value is 0 or 1. */
+  readonly isRate: boolean;
+  /** Null if the statement does not limit what one person adds. */
+  readonly detection: Detection | null;
+}
+
 /** The fields of `kubectl symphony sql --explain -o json`. */
 export interface Explanation {
   /** The Tasks that asking would create. There are none if the answer is stored. */
@@ -59,6 +112,8 @@ export interface Explanation {
       readonly isSum: boolean;
       readonly sums: readonly ExpectedError[];
     }[];
+    /** Set if the statement has a lift, and its answer is not stored. */
+    readonly lifts?: readonly LiftForecast[];
     readonly warnings: readonly string[];
   }[];
 }

@@ -75,6 +75,11 @@ export interface AskOptions extends WaitOptions {
     | undefined;
   /** The `model` of each fit that the text calls as score(NAME), by that name. */
   readonly models?: Readonly<Record<string, object>> | undefined;
+  /**
+   * For the forecast of a lift, such as { people: 20000, holdout: '10%', rate: '5%' }, or for that of a
+   * fit, such as { people: 5000, died: '7%', age: '61+-12', 'ward[b]': '2%' }.
+   */
+  readonly expect?: Readonly<Record<string, string | number>> | undefined;
   /** Asks again, although an answer is stored. */
   readonly fresh?: boolean | undefined;
   /**
@@ -104,8 +109,6 @@ export interface FitOptions extends Omit<AskOptions, 'within' | 'questions' | 'b
   readonly formula?: string | undefined;
   /** For logistic: a feature with two values, whose adjusted risks are wanted. */
   readonly risks?: string | undefined;
-  /** For the forecast, such as { people: 5000, died: '7%', age: '61+-12', 'ward[b]': '2%' }. */
-  readonly expect?: Readonly<Record<string, string | number>> | undefined;
   /** The column that the model predicts. All others beside `subject` are its features. */
   readonly label?: string | undefined;
   /** The column with the time until the event or the last contact. For poisson, the exposure. */

@@ -40,6 +40,9 @@ export type { ReleasedTask, TaskRequest, TaskRunner } from '../sql/asking/runner
 export { withPlanForText } from '../sql/foreign-answer.ts';
 export { answerCsv, tableCsv, textField } from '../sql/output/csv.ts';
 export { explainLines, explanationOf, manifestLines } from '../sql/output/explain.ts';
+export { liftText } from '../sql/output/lift.ts';
+export { withLifts } from '../sql/asking/lift/forecast.ts';
+export { expectationsIn } from '../expected-figures.ts';
 export { briefNotes, briefNotesOf, briefText } from '../sql/output/brief-notes.ts';
 export { answerIn, messageIn, notesIn, rethrowIn, textsIn, type Tool } from '../sql/output/tools.ts';
 export { clippingIn, clippingOfFit } from '../sql/output/closing-line.ts';

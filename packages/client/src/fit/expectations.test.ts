@@ -4,7 +4,8 @@ import { RANGE_PARTS } from '@scs/protocol/plan';
 import { designOf, duration, listed, numeric } from '@scs/statistics/internal/fit/testing/studies.ts';
 import { total } from '@scs/statistics/numbers';
 import { UsageError } from '../errors.ts';
-import { assumptionsOf, expectedPeople, type Expectations } from './expectations.ts';
+import type { Expectations } from '../expected-figures.ts';
+import { assumptionsOf, expectedPeople } from './expectations.ts';
 import { madeUpPeople } from './made-up-people.ts';
 import { about } from '@scs/statistics/internal/testing/about.ts';
 

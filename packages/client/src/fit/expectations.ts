@@ -5,14 +5,12 @@
  * A column with `values` is categorical (listed), and a column with `step` is a survival time. The
  * last column is the label, which the model predicts.
  */
-import { ifSettable, mention, msg, type Message } from '@scs/protocol/core';
+import { ifSettable, mention, msg, perTool, type Message } from '@scs/protocol/core';
 import { onlyPredicts, type FitColumn } from '@scs/protocol/plan';
 import type { FitDesign } from '@scs/planner/formats';
 import { sum, termName } from '@scs/statistics/fit';
-import type { FitOptions } from '../api/options.ts';
 import { UsageError } from '../errors.ts';
-
-export type Expectations = NonNullable<FitOptions['expect']>;
+import { givenFor, meanAndDeviation, peopleIn, shareOf, type Expectations } from '../expected-figures.ts';
 
 /** A number's mean and standard deviation, as fractions of its range. */
 export interface RelativeMoments {
@@ -22,7 +20,6 @@ export interface RelativeMoments {
 
 const DEFAULT_MOMENTS: RelativeMoments = { mean: 0.5, deviation: 1 / 6 };
 const DEFAULT_RISK = 0.2;
-const MAX_PEOPLE = 1e9;
 
 /** The names under which `--expect` knows a column, such as age, or ward[a] and ward[b]. */
 const namesOf = ({ name, values }: FitColumn): string[] =>
@@ -41,21 +38,7 @@ const checkNames = ({ columns, training }: FitDesign, expected: Expectations): v
 /** Checks all names, and returns any number of people. Throws UsageError. */
 export const expectedPeople = (design: FitDesign, expected: Expectations = {}): number | undefined => {
   checkNames(design, expected);
-  if (expected['people'] === undefined || design.columns.some(({ name }) => name === 'people')) return undefined;
-  const people = Number(expected['people']);
-  if (Number.isInteger(people) && people > 0 && people <= MAX_PEOPLE) return people;
-  throw new UsageError(msg`${mention('expect')} people takes a whole number, as in people=5000.`);
-};
-
-const givenFor = (expected: Expectations, name: string): string | undefined =>
-  Object.hasOwn(expected, name) ? String(expected[name]).trim() : undefined;
-
-const shareOf = (expected: Expectations, name: string): number | undefined => {
-  const text = givenFor(expected, name);
-  if (text === undefined) return undefined;
-  const share = text.endsWith('%') ? Number(text.slice(0, -1)) / 100 : Number(text);
-  if (share > 0 && share < 1) return share;
-  throw new UsageError(msg`${mention('expect')} ${name} takes a share between 0 and 100%, as in ${name}=7%.`);
+  return design.columns.some(({ name }) => name === 'people') ? undefined : peopleIn(expected);
 };
 
 /** Allows for figures that the analyst has rounded: shares may add up to 103 %. */
@@ -78,12 +61,12 @@ export const momentsOf = ({ name, low, high }: FitColumn, expected: Expectations
   const text = givenFor(expected, name);
   if (text === undefined) return DEFAULT_MOMENTS;
   const width = Number(high) - Number(low);
-  const [centre = Number.NaN, spread = Number.NaN, ...more] = text.split(/\+-|±/).map(Number);
+  const { mean: centre = Number.NaN, deviation: spread = Number.NaN } = meanAndDeviation(text) ?? {};
   const mean = (centre - Number(low)) / width;
   const deviation = spread / width;
   // Values from 0 to 1 have a variance of at most mean * (1 - mean).
   const maxVariance = ROUNDED_WHOLE * mean * (1 - mean);
-  if (more.length === 0 && deviation > 0 && deviation ** 2 <= maxVariance) return { mean, deviation };
+  if (deviation ** 2 <= maxVariance) return { mean, deviation };
   throw new UsageError(
     msg`${mention('expect')} ${name} takes MEAN+-DEVIATION, and both must fit its range from ${low!} to ${high!}.`,
   );
@@ -127,6 +110,7 @@ export const assumptionsOf = ({ columns, training }: FitDesign, expected: Expect
 
   const sentences = [clauses.join('; ')];
   if (!training.weighted) sentences.push('Skewed columns need far more people');
-  const hint = guessed.length > 0 ? ifSettable(expectHint(guessed.at(-1)!)) : '';
+  // The console's field for expectations serves only lifts.
+  const hint = guessed.length > 0 ? perTool({ console: '' }, ifSettable(expectHint(guessed.at(-1)!))) : '';
   return msg`${sentences.join('. ')}${hint}`;
 };

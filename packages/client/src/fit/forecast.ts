@@ -15,7 +15,8 @@ import {
 } from '@scs/statistics/fit';
 import type { FitDesign } from '@scs/planner/formats';
 import type { FitExplanation } from '../api/explanation.ts';
-import { assumptionsOf, type Expectations } from './expectations.ts';
+import type { Expectations } from '../expected-figures.ts';
+import { assumptionsOf } from './expectations.ts';
 import { madeUpPeople, type Stratum } from './made-up-people.ts';
 
 export type FitForecast = Pick<FitExplanation, 'peopleNeeded' | 'forecasts'> & { readonly assumes: Message };

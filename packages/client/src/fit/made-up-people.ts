@@ -9,7 +9,8 @@
 import { range, STEP_PARTS, stepsOf, RANGE_PARTS, type FitColumn } from '@scs/protocol/plan';
 import { stratifiedNormals, shuffled, SIMULATIONS } from '@scs/statistics/numbers';
 import type { FitDesign } from '@scs/planner/formats';
-import { labelShares, momentsOf, sharesOf, type Expectations, type RelativeMoments } from './expectations.ts';
+import type { Expectations } from '../expected-figures.ts';
+import { labelShares, momentsOf, sharesOf, type RelativeMoments } from './expectations.ts';
 
 /** These rows together stand for this share of the people. */
 export interface Stratum {

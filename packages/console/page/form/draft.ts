@@ -33,7 +33,7 @@ type TaskField = 'epsilon' | 'minimum' | 'name' | 'maxFee';
  * The fields that hold the text of an input. `measured` is the attribute to average, and `minimum`
  * is the smallest group to show. `records` is the fewest records that make a person eligible.
  */
-export type TypedField = WorkField | TaskField | Exclude<keyof SqlQuestion, 'sql' | 'fit' | 'fresh'>;
+export type TypedField = WorkField | TaskField | Exclude<keyof SqlQuestion, 'sql' | 'fit' | 'fresh' | 'expect'>;
 export interface QuestionDraft extends Readonly<Record<TypedField, string>> {
   readonly template: Template['name'];
   readonly domain: string;

@@ -7,6 +7,7 @@ import { FitForecast } from '../answer/fit-card.tsx';
 import { formatCount, number, sym } from '../format.ts';
 import { Figure } from '../parts.tsx';
 import { useHasMoney } from '../has-money.ts';
+import { LiftForecast } from './lift-forecast.tsx';
 
 const MAX_UNFOLDED_STATEMENTS = 2;
 
@@ -84,6 +85,11 @@ export const Estimate = (estimate: SqlEstimate & { readonly isBrief?: boolean })
         </Figure>
       </div>
       {!estimate.isBrief && warningsOf(estimate)}
+      {estimate.statements
+        .flatMap(({ lifts = [] }) => lifts)
+        .map((lift) => (
+          <LiftForecast {...lift} />
+        ))}
       {estimate.forecast ? <FitForecast {...estimate.forecast} /> : <Errors {...estimate} />}
     </>
   );
@@ -111,7 +117,7 @@ const statedText = (question: SettingsProps['question']): string => {
   return parts.filter(Boolean).join(' · ');
 };
 
-type TypedSetting = Exclude<keyof SqlQuestion, 'sql' | 'fit' | 'fresh'>;
+type TypedSetting = Exclude<keyof SqlQuestion, 'sql' | 'fit' | 'fresh' | 'expect'>;
 interface SettingsProps {
   readonly question: Omit<SqlQuestion, 'sql'>;
   /** The namespace that applies while its field is empty. */

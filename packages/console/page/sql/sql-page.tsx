@@ -13,6 +13,7 @@ import { firstDraft, replacementOf, type Opened, type SqlDraft } from './draft.t
 import type { EditorOptions, SqlEditor } from './editor.ts';
 import { Estimate, Settings } from './estimate.tsx';
 import { JoinStartersCard } from './join-starters.tsx';
+import { LiftExpectations } from './lift-forecast.tsx';
 import { SavedQuestionsCard } from './saved-questions.tsx';
 import { TableBrowser } from './table-browser.tsx';
 
@@ -106,6 +107,9 @@ const Workbench = ({ tables, ...around }: Around & { readonly tables: readonly T
               {estimate && <Estimate {...estimate} />}
               <ProblemNotice problem={estimate?.obstacle} />
             </div>
+            {!draft.fit && (
+              <LiftExpectations text={draft.expect} estimate={estimate} change={(expect) => change({ expect })} />
+            )}
             <Settings question={draft} namespace={namespace} usages={around.session.usages} change={change} />
           </Card>
         </div>

@@ -9,6 +9,7 @@ import { ScsError, UsageError } from '@scs/client/core';
 import { fitColumnNames, type FitAnswer, type FitQuote } from '@scs/client/fit';
 import { loadPostgres } from '@scs/client/postgres';
 import {
+  expectationsIn,
   messageIn,
   rethrowIn,
   type PrintableAnswer,
@@ -56,6 +57,7 @@ export const SqlForm = z.object({
   questions: setting.default(''),
   vaults: z.string().default(''),
   quorum: setting,
+  expect: setting.optional(),
   fresh: z.boolean(),
   fit: FitSpec.pick({ kind: true, label: true, time: true, event: true, by: true, until: true }).optional(),
 });
@@ -132,7 +134,8 @@ export const quoteOf = async (sources: SqlSources, input: unknown): Promise<Retu
       const options = fitOptionsOf(question.fit, optionsOf(question));
       return { estimate: fitEstimateView(await fitter.quoteFit(sourceOf(question), options)) };
     }
-    const quote = await session.quote(sourceOf(question), optionsOf(question));
+    const expect = expectationsIn(question.expect?.split(';').filter((text) => text.trim()) ?? []);
+    const quote = await session.quote(sourceOf(question), { ...optionsOf(question), expect });
     return { estimate: estimateView(quote, (await session.rules()).catalogue) };
   } catch (error) {
     if (error instanceof SqlError)

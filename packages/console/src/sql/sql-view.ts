@@ -15,6 +15,7 @@ import {
   JOIN_STARTERS,
   joinStarter,
   KEY_USE,
+  liftText,
   messageIn,
   needsEarlierTasks,
   percentOfEpoch,
@@ -128,9 +129,10 @@ export const estimateView = (quote: ReportQuote, catalogue: Catalogue): SqlEstim
   return {
     ...costView(quote),
     findsBounds: needsEarlierTasks(preparation),
-    statements: forecasts.map(({ statement, cells, columns, warnings }, i) => ({
+    statements: forecasts.map(({ statement, cells, columns, warnings, lifts }, i) => ({
       title: statement.title,
       cells,
+      lifts: lifts?.map((lift) => liftText(lift, quote.quoteContext, 'console')),
       warnings: warningTexts(i === 0 ? [...generalNotes(quote), ...warnings] : warnings),
       errors: columns.flatMap(({ name, isSum, sums }) =>
         sums.map(({ label, unit, halfWidth, timesBound, percent }) => ({

@@ -25,6 +25,18 @@ export type { ShownInterval, ShownValue } from '../answer/intervals/columns.ts';
 export { hasBiasedCell } from '../answer/intervals/marks.ts';
 export { nearestPossible, NOT_NEGATIVE, plusOrMinus } from '../answer/intervals/possible.ts';
 export {
+  chanceToDetect,
+  detectableEffect,
+  neededFor,
+  POWER,
+  scaledNoise,
+  type Campaign,
+  type Design,
+  type Lever,
+  type Noise,
+} from '../answer/lift-power.ts';
+export { madeUpRows } from '../answer/made-up-rows.ts';
+export {
   hasOneGrouping,
   itemAt,
   printableStatement,

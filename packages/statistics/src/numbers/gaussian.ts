@@ -76,6 +76,9 @@ const QUANTILES = Array.from({ length: SIMULATIONS }, (_, i) => {
   return TUKEY.scale * (p ** TUKEY.lambda - (1 - p) ** TUKEY.lambda);
 });
 
+/** An interval of draws reaches this many deviations to each side, which is a little more than `Z95`. */
+export const Z_OF_DRAWS = -QUANTILES[RANK - 1]!;
+
 /**
  * One normal draw for each simulation, by Latin hypercube sampling (McKay, Beckman and Conover
  * 1979). Only their order is random, so intervals jitter less.

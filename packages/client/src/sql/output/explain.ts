@@ -14,6 +14,7 @@ import { expectedMiss } from '../asking/budget/missed-target.ts';
 import { percentOfEpoch, shareOfBudget, type QuoteContext } from '../asking/quote-context.ts';
 import { generalNotes, mayCostLess, type ReportQuote } from '../asking/quote.ts';
 import { plannedRequests } from '../asking/tasks.ts';
+import { liftLines, liftText } from './lift.ts';
 import { carriedText } from './notes.ts';
 import { headingOf, tableLines } from './text.ts';
 import { messageIn, notesIn, textsIn, type Tool } from './tools.ts';
@@ -51,8 +52,8 @@ const cellsText = ({ statement, cells, storedIn }: StatementForecast): string =>
   return tasks.length > 0 ? `${count}, stored in ${tasks.join(' and ')}` : count;
 };
 
-const statementLines = (forecast: StatementForecast, tool: Tool): string[] => {
-  const { statement, columns, warnings } = forecast;
+const statementLines = (forecast: StatementForecast, quoteContext: QuoteContext, tool: Tool): string[] => {
+  const { statement, columns, warnings, lifts = [] } = forecast;
   const lines = ['', headingOf(statement), cellsText(forecast)];
   if (columns.length > 0) lines.push(...errorTableLines(columns));
   const carried = carriedText(statement);
@@ -60,13 +61,14 @@ const statementLines = (forecast: StatementForecast, tool: Tool): string[] => {
     const verb = statement.aggregates.some(({ isJoined }) => isJoined) ? 'carries' : 'is joined with';
     lines.push(`A person's row ${verb} ${carried} in each Vault.`);
   }
-  return [...lines, ...textsIn(tool, warnings).map((warning) => `Warning: ${warning}`)];
+  lines.push(...textsIn(tool, warnings).map((warning) => `Warning: ${warning}`));
+  return [...lines, ...lifts.flatMap((lift) => liftLines(liftText(lift, quoteContext, tool))).map(escapeControls)];
 };
 
 export const line = (name: string, value: string): string => `${name.padEnd(18)}${escapeControls(value)}`;
 
-const forecastLines = ({ forecasts }: ReportQuote, tool: Tool): string[] =>
-  forecasts.flatMap((forecast) => statementLines(forecast, tool));
+const forecastLines = ({ forecasts, quoteContext }: ReportQuote, tool: Tool): string[] =>
+  forecasts.flatMap((forecast) => statementLines(forecast, quoteContext, tool));
 
 const tasksText = (preparation: Preparation): string => {
   const { bounds, budgets, search, preliminary, parts } = preparation;

@@ -88,6 +88,7 @@ export const VOCABULARIES: Readonly<Record<Tool, Vocabulary>> = {
     budget: field('budget', 'a budget of'),
     within: field('"Accuracy"', 'an accuracy of'),
     questions: field('"Questions to come"'),
+    expect: field('"Expected of a lift"'),
     vaults: field('"Vaults"'),
     quorum: field('"Fewest Vaults"'),
     by: field('"A curve for each"'),

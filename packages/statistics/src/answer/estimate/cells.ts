@@ -57,7 +57,7 @@ const valuesIfSuppressed = (estimated: EstimatedAggregate, cells: readonly Cell[
 };
 
 /** Decodes a cell's row-major index into its keys. */
-const keysAt = ({ block, dimensions, keys: places }: PrintableAggregate, cell: number): Cell['keys'] => {
+export const keysAt = ({ block, dimensions, keys: places }: PrintableAggregate, cell: number): Cell['keys'] => {
   const keys: (Constant | undefined)[] = Array.from({ length: block.keyCount });
   for (const [i, at] of placesOfCell(dimensions, cell).entries()) keys[places[i]!] = dimensions[i]!.cells[at];
   return keys;
@@ -153,7 +153,7 @@ export const cellNumber = ({ whole, type }: PrintableMeasure, value: number): nu
  */
 export const cellsJson = (
   { measures }: PrintableBlock,
-  cells: readonly Cell[],
+  cells: readonly Pick<Cell, 'keys' | 'values'>[],
   run?: number,
   choosesAgain = false,
 ): string =>
