@@ -142,7 +142,7 @@ spec:
                     - kind
                 joins:
                   description: "For type identifier: the domains across which governance lets it match people (S4)."
-                  maxItems: 32
+                  maxItems: 496
                   type: array
                   items:
                     type: object

@@ -94,6 +94,8 @@ export const IdentifierForm = z.strictObject({
 export type IdentifierForm = z.infer<typeof IdentifierForm>;
 /** Governance lets an identifier match people across these two domains (S4). */
 export const JoinApproval = z.strictObject({ domains: z.array(tableName).length(2), why: z.string().min(1).max(500) });
+/** Enough for every pair among 32 tables. */
+export const MAX_JOIN_APPROVALS = 496;
 /**
  * A Vault stores the last three as integers:
  *
@@ -114,7 +116,7 @@ export const CanonicalAttribute = z.strictObject({
   tables: z.array(tableName).max(200).exactOptional(),
   /** These domains had the identifier. Their Vaults keep its column, and no new join uses it. */
   formerTables: z.array(tableName).min(1).max(200).exactOptional(),
-  joins: z.array(JoinApproval).min(1).max(32).exactOptional(),
+  joins: z.array(JoinApproval).min(1).max(MAX_JOIN_APPROVALS).exactOptional(),
   state,
   directlyQueryable: z.boolean(),
   successor: name.optional(),

@@ -5,6 +5,7 @@ import { catalogueProblem } from '../testing/catalogue-problem.ts';
 import { applyCatalogueChanges, type CatalogueChange } from './catalogue-change.ts';
 import type { CanonicalAttribute, Catalogue, QueryAttribute } from './catalogue.ts';
 import { unapprovedJoin } from './identifiers.ts';
+import { laterSettingIn } from './later-settings.ts';
 
 const email: CanonicalAttribute = {
   name: 'person.email',
@@ -87,4 +88,21 @@ test.each([
 ])('C5: a Vault with the lists %j answers a join with %j by %s', (matching, change, code) => {
   const join = { vault: 'a/main', identifier: 'person.email', vaults: ['a/main', 'b/main'], ...change };
   expect(matchingRefusal(matching, join)?.code).toBe(code);
+});
+
+test('S4: every pair among twenty tables can be approved', () => {
+  const names = Array.from({ length: 20 }, (_, i) => `table${i}`);
+  const { domains, ...attributes } = catalogueOf([email]);
+  const tables = names.map((name) => ({ ...below[0]!, name }));
+  const changes = names.flatMap((first, i) =>
+    names.slice(i + 1).map((second): CatalogueChange => ({
+      kind: 'approveJoin',
+      name: email.name,
+      domains: [first, second],
+      why: 'x',
+    })),
+  );
+  const result = applyCatalogueChanges({ ...attributes, domains: [...domains, ...tables] }, changes);
+  expect(result.ok ? unapprovedJoin(result.catalogue, email.name, names) : result.problem).toBeUndefined();
+  expect(result.ok && laterSettingIn(result.catalogue)).toBe('more than 32 joins');
 });

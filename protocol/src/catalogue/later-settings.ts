@@ -5,10 +5,16 @@
 import type { CatalogueChange } from './catalogue-change.ts';
 import type { CanonicalAttribute, Catalogue, Domain, QueryAttribute } from './catalogue.ts';
 
-type Part = Pick<Domain & QueryAttribute & CanonicalAttribute, 'heaviest' | 'identifier'> & { readonly name: string };
+type Part = Pick<Domain & QueryAttribute & CanonicalAttribute, 'heaviest' | 'identifier'> & {
+  readonly name: string;
+  readonly joins?: readonly unknown[] | undefined;
+};
+
+const FROZEN_JOINS = 32;
 
 const laterSettingOf = (parts: readonly Part[]): string | undefined => {
   if (parts.some(({ heaviest }) => heaviest)) return 'heaviest';
+  if (parts.some(({ joins = [] }) => joins.length > FROZEN_JOINS)) return `more than ${FROZEN_JOINS} joins`;
   return parts.some(({ identifier }) => identifier?.kind === 'hash') ? 'identifier: hash' : undefined;
 };
 

@@ -198,7 +198,7 @@ const catalogueFitsVersion = z.refine<Genesis>(
   ({ protocolVersion, catalogue }) => protocolVersion > LAST_FROZEN_PROTOCOL || !laterSettingIn(catalogue),
   {
     path: ['protocolVersion'],
-    message: `must be at least ${LAST_FROZEN_PROTOCOL + 1} where a table has heaviest or identifier: hash`,
+    message: `must be at least ${LAST_FROZEN_PROTOCOL + 1} where a table has heaviest or identifier: hash, or an identifier over 32 joins`,
   },
 );
 

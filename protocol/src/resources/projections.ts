@@ -10,6 +10,7 @@ import {
   attributeTypes,
   DerivationRule,
   identifierKinds,
+  MAX_JOIN_APPROVALS,
   MAX_LISTED_VALUES,
   normalizations,
 } from '../catalogue/catalogue.ts';
@@ -365,7 +366,7 @@ export const CanonicalAttributeSpec = z.object({
         why: z.string().max(500).describe('Reason of the approval.'),
       }),
     )
-    .max(32)
+    .max(MAX_JOIN_APPROVALS)
     .optional()
     .describe('For type identifier: the domains across which governance lets it match people (S4).'),
   directlyQueryable: z.boolean().describe('Whether tasks may name it without a derivation.'),
