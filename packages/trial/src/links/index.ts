@@ -35,7 +35,7 @@ import {
   strayNotes,
 } from './notes.ts';
 import { matchedPersonColumns, personColumns, rivalNotes } from './person.ts';
-import { findSchema, type FoundTable } from './schema.ts';
+import { findEventKeys, findSchema, type FoundTable } from './schema.ts';
 import { mappingNamesPerson, tableRoles, type FilesByTable, type TableRoles } from './table-roles.ts';
 
 export interface DatabaseOptions extends InferenceOptions {
@@ -113,7 +113,9 @@ const findTables = async (
     columns: table.columns.filter((column) => !(identifier && columnCalled([column], identifier))),
   }));
   const isJoined = (a: Candidate, b: Candidate): boolean => a.name !== b.name && mentions.compares(a.name, b.name);
-  return findSchema(scratch, tables, isJoined);
+  const found = await findSchema(scratch, tables, isJoined);
+  if (identifier !== undefined) await findEventKeys(scratch, found);
+  return found;
 };
 
 /** Chooses the tables to load, and removes the links that lead elsewhere. Throws ScsError. */

@@ -270,6 +270,22 @@ const unlinkedTable = (copied: CopiedTable & Pick<FoundTable, 'subject'>): Found
   return table;
 };
 
+/**
+ * Gives each table of events the key that no name suggests, such as order_id in sales. Only with a key can a join across
+ * Vaults group by that column.
+ */
+export const findEventKeys = async (scratch: Scratch, tables: readonly FoundTable[]): Promise<void> => {
+  for (const table of tables.filter(({ owned, key }) => owned && key.length === 0)) {
+    const { subject, columns, links } = table;
+    const hasOneRowEach = subject !== undefined && (await repeatsOf(scratch, table, [subject])) === 0;
+    if (hasOneRowEach) continue;
+    const isFree = (column: Candidate): boolean =>
+      column.isKeyLike && column !== subject && !links.some((link) => link.columns.includes(column));
+    const keys = columns.filter(isFree).map((column) => [column]);
+    await takeFirstUnique(scratch, table, keys);
+  }
+};
+
 /** Finds the keys, then the links, then each table's way to a person. Throws ScsError. */
 export const findSchema = async (
   scratch: Scratch,
