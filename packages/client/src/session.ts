@@ -252,7 +252,7 @@ export class Session {
       throw new ScsError('SqlUnknownName', 'The statement reads no table. kubectl symphony tables lists them.');
     const view = this.#view(rules, options);
     const { kube, keys, now } = view;
-    const report = await placedReport(planned, await placementOf(planned, kube), rules.catalogue);
+    const report = await placedReport(planned, await placementOf(planned, kube, rules.policy), rules.catalogue);
     const context = await readReportContext(report, options, view);
     const quoteContext = withCellLosses({ ...context, setting: { ...context.setting, postProcess: options.answer } });
     const created: TaskRequest[] = [];

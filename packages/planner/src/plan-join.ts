@@ -1,6 +1,6 @@
 /**
- * The physical planning of a join across Vaults. It tries the readings of the statement in turn, and gives each fewer
- * events for a person until the joiner's work fits.
+ * The physical planning of a join across Vaults. It tries the readings of the statement in turn. Each begins with the
+ * events that its tables declare, if the Vaults have room, and gets fewer until the joiner's work fits.
  */
 import type { Identifier } from '@scs/protocol/catalogue';
 import { noteOf, type Note } from '@scs/protocol/core';
@@ -12,9 +12,12 @@ import type { Context, Matching } from './bind/scope.ts';
 import type { PlannedStatement } from './model.ts';
 import type { ParsedStatement } from './parse/parse.ts';
 import { placementIn } from './parse/placement.ts';
+import { findAll, lastName } from './postgres/syntax-tree.ts';
 import { Refusal, withSubjectAs } from './refusal.ts';
+import { MORE_EVENTS } from './split/federated/partial-aggregate.ts';
+import { plansWith } from './version.ts';
 
-type Base = Pick<Context, 'tables'>;
+type Base = Pick<Context, 'tables' | 'planner'>;
 /** Plans a fresh copy of the statement. Throws Refusal. */
 type Attempt = (matching: Matching) => PlannedStatement;
 /** How a statement's subjects are read. */
@@ -52,17 +55,19 @@ const roomWarning = ({ ofSingleRows, ofOthers }: EventRoom, { name }: Identifier
       : `So that the joiner's work fits, it reads only ${ofSingleRows} of the subjects who share one ${name} and differ in their groups. The answer says how many people had more.`,
   );
 
+type Room = Pick<Matching, 'room' | 'widerRoom'>;
+
+/** A room is worth trying only if it gives fewer events than a refused plan has. */
+const eventsOf = ({ room, widerRoom }: Room): number => widerRoom ?? room?.ofOthers ?? room?.ofSingleRows ?? 0;
+
 /** Takes the most events for which the joiner has room. If none fits, it gives the first attempt's refusal. */
-const withFittingRoom = (
-  start: () => Matching,
-  attempt: Attempt,
-  rooms: readonly EventRoom[],
-): PlannedJoin | Refusal => {
+const withFittingRoom = (start: () => Matching, attempt: Attempt, rooms: readonly Room[]): PlannedJoin | Refusal => {
   let first: Refusal | undefined;
   let widest = Infinity;
-  for (const room of [undefined, ...rooms]) {
-    if (room && (room.ofOthers ?? room.ofSingleRows) >= widest) continue;
-    const matching = { ...start(), room };
+  for (const tried of rooms) {
+    if (eventsOf(tried) >= widest) continue;
+    const { room } = tried;
+    const matching = { ...start(), ...tried };
     try {
       const statement = attempt(matching);
       const warnings = room ? [...statement.warnings, roomWarning(room, matching.identifier)] : statement.warnings;
@@ -77,10 +82,19 @@ const withFittingRoom = (
   return first!;
 };
 
-const roomsFor = ({ choices }: ParsedStatement, tables: readonly Table[], identifier: Identifier): EventRoom[] => {
-  if (choices.values().some(({ events }) => events !== undefined)) return [];
+/** The rooms to try, the widest first. */
+const roomsFor = (
+  { choices, text }: ParsedStatement,
+  base: Base,
+  tables: readonly Table[],
+  identifier: Identifier,
+): Room[] => {
+  if (choices.values().some(({ events }) => events !== undefined)) return [{}];
+  const events = plansWith(base, 'declaredEvents') ? placementIn(text)?.events : undefined;
+  const wider = events === undefined ? [] : [events, Math.min(events, MORE_EVENTS)];
   const mayShare = tables.some((table) => table.onePerSubject && !isUnshared(table, identifier));
-  return SMALLER_ROOMS.filter(({ ofOthers }) => ofOthers ?? mayShare);
+  const smaller = SMALLER_ROOMS.filter(({ ofOthers }) => ofOthers ?? mayShare);
+  return [...wider.map((widerRoom) => ({ widerRoom })), {}, ...smaller.map((room) => ({ room }))];
 };
 
 /**
@@ -102,6 +116,14 @@ const readingsOf = (parsed: ParsedStatement, tables: readonly Table[], identifie
 const needsAnswer = ({ code, detail }: Refusal): boolean =>
   code === 'SqlCellsUnknown' || detail?.kind === 'needsAnswer';
 
+/** Points at the last mention of a key that can't leave its Vault, since no part of the plan has its place. */
+const atItsColumn = (refusal: Refusal, { select }: ParsedStatement): Refusal => {
+  const { code, wording, detail } = refusal;
+  if (detail?.kind !== 'carriedKey') return refusal;
+  const mention = findAll('ColumnRef', select).findLast(({ fields }) => lastName(fields) === detail.column);
+  return new Refusal(code, wording, mention, detail);
+};
+
 /** Throws Refusal. */
 export const planJoin = (
   parsed: ParsedStatement,
@@ -110,7 +132,7 @@ export const planJoin = (
   attempt: Attempt,
 ): PlannedJoin => {
   const tables = tablesNamedIn(parsed.select, base.tables);
-  const rooms = roomsFor(parsed, tables, identifier);
+  const rooms = roomsFor(parsed, base, tables, identifier);
   const refusals: Refusal[] = [];
   for (const reading of readingsOf(parsed, tables, identifier)) {
     const plan = (asksFirst: boolean): PlannedJoin | Refusal =>
@@ -126,5 +148,5 @@ export const planJoin = (
     refusals.push(direct instanceof Refusal && direct.code === 'SqlCellsUnknown' ? direct : result);
   }
   // The first reading may not know the subject's column, so its refusal could deny a column that exists.
-  throw refusalInJoin(refusals[1] ?? refusals[0]!, identifier);
+  throw refusalInJoin(atItsColumn(refusals[1] ?? refusals[0]!, parsed), identifier);
 };

@@ -21,6 +21,7 @@ import { translateExpression } from './lower/expression.ts';
 import type { PlannedStatement } from './model.ts';
 import type { ParsedStatement } from './parse/parse.ts';
 import { requirePublic, withPositiveDivisors } from './split/post-processing.ts';
+import { unmatchedTotalNotes } from './split/federated/unmatched-totals.ts';
 import { planOutermost, planQuery } from './split/query.ts';
 import { planJoin } from './plan-join.ts';
 import { Refusal } from './refusal.ts';
@@ -130,7 +131,10 @@ const runPhases = (parsed: ParsedStatement, base: BaseContext, report: Context['
   checkEventsApply(context);
 
   const over = overOfStatement(context);
-  const columnNotes = columnWarnings(parsed.select, base.tables);
+  const columnNotes = [
+    ...columnWarnings(parsed.select, base.tables),
+    ...(matching ? unmatchedTotalNotes(blocks, base.tables, matching.identifier) : []),
+  ];
   const statement = {
     text: parsed.text,
     title: parsed.title,

@@ -19,7 +19,7 @@ export type RefusalCode =
 
 /** Marks the refusals that a later phase recovers from, or has better advice for. */
 type RefusalDetail =
-  | { readonly kind: 'unknownColumn'; readonly column: string }
+  | { readonly kind: 'unknownColumn' | 'carriedKey'; readonly column: string }
   /** `events` is the most that a row of the refused join carries. */
   | { readonly kind: 'tooMuchWork'; readonly events: number }
   | { readonly kind: 'subjectLeavesVault' | 'tooCorrelated' | 'joinedKey' }

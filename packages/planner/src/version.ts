@@ -10,7 +10,7 @@ interface Planner {
 }
 
 const ROWS = [
-  { number: 9, changes: ['frugalDefault'] },
+  { number: 9, changes: ['frugalDefault', 'subqueriesAcrossVaults', 'declaredEvents'] },
   { number: 8, changes: [] },
 ] as const satisfies readonly Planner[];
 const PLANNERS: readonly Planner[] = ROWS;

@@ -276,7 +276,7 @@ export class Trial {
       throw new ScsError('SqlUnknownName', `The statement reads no table. The tables are ${names.join(', ')}.`);
     }
     const vaults = this.#records.vaults(planned).map((vault) => ({ ...vault, tables: vault.tables.map(renamed) }));
-    const placement = await placementOf(planned, offersOf(vaults, catalogue, this.#policy));
+    const placement = await placementOf(planned, offersOf(vaults, catalogue, this.#policy), this.#policy);
     const report = await placedReport(planned, placement, catalogue);
     return { report, catalogue, vaults, renamed };
   }

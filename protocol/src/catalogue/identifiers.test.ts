@@ -91,7 +91,7 @@ test.each([
 });
 
 test('S4: every pair among twenty tables can be approved', () => {
-  const names = Array.from({ length: 20 }, (_, i) => `table${i}`);
+  const names = Array.from({ length: 20 }, (_item, i) => `table${i}`);
   const { domains, ...attributes } = catalogueOf([email]);
   const tables = names.map((name) => ({ ...below[0]!, name }));
   const changes = names.flatMap((first, i) =>

@@ -173,6 +173,7 @@ const OF_STATEMENTS = {
   'join-limit': 'warning',
   'key-has-no-order': 'warning',
   'late-equality': 'warning',
+  'only-matchable-people': 'warning',
   'month-of-thirty-days': 'warning',
   'ordered-by-bytes': 'warning',
   'clock-change': 'warning',

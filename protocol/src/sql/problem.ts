@@ -22,7 +22,7 @@ export type PlanPath = readonly (string | number)[];
 
 /** Tells apart the problems of one code for which the planner has advice of its own. */
 type PlanProblemDetail =
-  | { readonly kind: 'missingColumn'; readonly column: string }
+  | { readonly kind: 'missingColumn' | 'carriedKey'; readonly column: string }
   /** `period` is the shortest one that the column allows. */
   | { readonly kind: 'oneDay'; readonly column: string; readonly minimumDays: number; readonly period: string }
   | { readonly kind: 'singleDays' | 'groupedByCondition' | 'tooManyEvents' };

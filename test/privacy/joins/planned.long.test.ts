@@ -17,7 +17,8 @@ import { exactLoss, leaksIn, type Observation } from '../exact/exact-loss.ts';
 import { certifiedPlan, JoinAudit, type JoinedRecords } from './joins.ts';
 
 const MEMBER = 'brand.member';
-const catalogue = withTableFile(
+const TICKET = 'brand.ticket';
+const withMembers = withTableFile(
   `table: ${MEMBER}
 parent: global
 rows: one-per-subject
@@ -29,11 +30,22 @@ columns: { tier: [a, b, c], email: { identifier: email, joins: [${DOMAIN}] } }`,
   'CatalogueInvalid',
   joinCatalogue(),
 );
+const catalogue = withTableFile(
+  `table: ${TICKET}
+parent: global
+subject: member_id
+key: [ticket_id]
+joins: [${MEMBER}]
+columns: { ticket_id: key, price: { type: decimal, places: 2 }, email: { identifier: email, joins: [${DOMAIN}] } }`,
+  'tables.yaml',
+  'CatalogueInvalid',
+  withMembers,
+);
 const audit = new JoinAudit(catalogue);
 afterAll(() => audit[Symbol.asyncDispose]());
 
 const DAYS = ['2017-03-01', '2017-06-01', '2017-09-01'];
-/** Three rows in each table, also in the one that claims a single row. */
+/** Three rows in each table, also in the one that claims a single row, and with one value of a key. */
 const recordsOf = (vault: number, subject: string, identifier: string): TestRecord[] =>
   DAYS.flatMap((day, i): TestRecord[] => {
     const who = { subject, [EMAIL]: identifier };
@@ -42,6 +54,7 @@ const recordsOf = (vault: number, subject: string, identifier: string): TestReco
     return [
       { ...who, [TABLE_COLUMN]: BRAND, 'contact.campaign': CAMPAIGNS[i], 'contact.day': day },
       { ...who, [TABLE_COLUMN]: MEMBER, [`${MEMBER}.tier`]: subject === ANN ? 'c' : ['a', 'b'][i % 2] },
+      { ...who, [TABLE_COLUMN]: TICKET, [`${TICKET}.ticket_id`]: subject, [`${TICKET}.price`]: 150 + i },
     ];
   });
 /** Bob is in every Vault, and Cyd in all but the last. */
@@ -59,7 +72,7 @@ const ALL = `${OWN} JOIN purchase p ON p.email = m.email`;
 /** The plan of the last Task under bounds of 1, or that of the first for a statement with `search`. */
 const planOf = async (statement: string): Promise<JoinPlan> => {
   const text = textWithPlacement(statement, {
-    sides: [[BRAND, MEMBER], [DOMAIN]],
+    sides: [[BRAND, MEMBER, TICKET], [DOMAIN]],
     pooled: statement.includes('pooled') ? [MEMBER] : [],
   });
   const report = planReport({ text, name: 'statement' }, catalogue, await loadPostgres());
@@ -119,6 +132,20 @@ test.each<[string, string, (plan: JoinPlan) => boolean]>([
     'an aggregate of a partition',
     `SELECT campaign, sum(1.0 / n) FROM (
        SELECT campaign, count(*) OVER (PARTITION BY m.email, day) AS n FROM ${TOUCHES}) t GROUP BY 1`,
+    hasOperator('first'),
+  ],
+  [
+    'the matches of each key, with single decimals',
+    `SELECT least(n, 2), count(*), sum(price) FROM (SELECT ticket_id, price, count(*) AS n
+       FROM ticket(events => 2) t JOIN (SELECT * FROM purchase(events => 2) p WHERE email IN (SELECT email FROM contact)) p
+       ON p.email = t.email AND spend > price GROUP BY 1, 2) k GROUP BY 1`,
+    hasText('_exact0'),
+  ],
+  [
+    'EXISTS over two tables of a side',
+    `SELECT count(*), sum(spend) FROM purchase(events => 2) p WHERE EXISTS (
+       SELECT 1 FROM contact(events => 2) c JOIN member m ON m.member_id = c.subject
+       WHERE m.email = p.email AND day - contact_day BETWEEN 0 AND 13)`,
     hasOperator('first'),
   ],
   [

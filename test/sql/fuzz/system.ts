@@ -167,7 +167,7 @@ export class System implements Disposable {
     const offers = offersOf(this.#records.vaults(), this.#catalogue, POLICY);
     const planned = planReport(sourceOf(text), this.#catalogue, this.#postgres, TODAY);
     if (!planned.table) throw new ScsError('SqlUnknownName', 'The statement reads no table.');
-    const report = await placedReport(planned, await placementOf(planned, offers), this.#catalogue);
+    const report = await placedReport(planned, await placementOf(planned, offers, POLICY), this.#catalogue);
     const context = await reportQuoteContext(report, POLICY, termsOf({}, undefined, report), offers);
     const vaults = context.vaults.map(({ vault }) => {
       const { tables } = this.#records.vaults().find((one) => one.vault === vault)!;

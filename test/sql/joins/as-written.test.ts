@@ -15,6 +15,10 @@ import { companyFiles } from './companies.ts';
 const lines = (text: string): string[] => text.trim().split(/\n\s*/);
 const BOTH = 'users u JOIN customers c ON c.email = u.email';
 const TOUCHES = 'sales s JOIN ads a ON a.email = s.email AND a.shown_at <= s.sold_at';
+/** These tables of events have no address. */
+const BUYS = 'payments p JOIN customers c ON c.customer_id = p.customer_id';
+const VIEWS = 'views v JOIN users u ON u.user_id = v.user_id';
+const OWN_TOUCHES = `${BUYS} JOIN users u ON u.email = c.email JOIN views v ON v.user_id = u.user_id AND seen_at <= paid_at`;
 
 /** These are exact whether or not subjects share addresses. */
 const EXACT = lines(`
@@ -44,6 +48,16 @@ const EXACT = lines(`
   SELECT tier, avg(mean) FROM (SELECT email, tier, avg(revenue) mean FROM users JOIN sales USING (email) GROUP BY 1, 2) p GROUP BY 1
   SELECT count(*) FROM users JOIN sales USING (email) WHERE revenue > (SELECT avg(revenue) FROM sales)
   SELECT count(DISTINCT email) FILTER (WHERE revenue < 20) FROM sales JOIN users USING (email)
+  SELECT floor((revenue - 30) / 30) AS band, sum(revenue) FROM users JOIN sales USING (email) WHERE revenue BETWEEN 0 AND 99 GROUP BY band
+  SELECT revenue > cost, count(*), sum(revenue) FROM sales JOIN ads USING (email) GROUP BY 1
+  SELECT count(*), sum(revenue) FROM (SELECT DISTINCT sale_id, revenue FROM ${TOUCHES}) t
+  SELECT least(n, 2), count(*), sum(revenue) FROM (SELECT sale_id, revenue, count(shown) n FROM sales s LEFT JOIN ads a ON a.email = s.email AND shown <= sold GROUP BY 1, 2) t GROUP BY 1
+  SELECT channel, sum(lag), sum(revenue) FROM (SELECT sale_id, channel, max(revenue) revenue, min(sold - shown) lag FROM ads a JOIN sales s ON a.email = s.email AND shown <= sold GROUP BY 1, 2) t GROUP BY 1
+  SELECT site, count(*), sum(price) FROM (SELECT price, site, row_number() OVER (PARTITION BY receipt_id ORDER BY seen_at DESC) n FROM ${OWN_TOUCHES}) t WHERE n = 1 GROUP BY 1
+  SELECT count(*), sum(price) FROM ${BUYS} WHERE EXISTS (SELECT 1 FROM ${VIEWS} WHERE u.email = c.email AND seen_at BETWEEN paid_at - interval '7 days' AND paid_at)
+  SELECT count(*) FROM ${BUYS} WHERE NOT EXISTS (SELECT 1 FROM ${VIEWS} WHERE u.email = c.email AND seen_at <= paid_at)
+  SELECT (SELECT site FROM ${VIEWS} WHERE u.email = c.email AND seen_at <= paid_at ORDER BY seen_at DESC LIMIT 1), sum(price) FROM ${BUYS} GROUP BY 1
+  SELECT site, revenue / spent FROM (SELECT site, sum(price) revenue FROM (SELECT DISTINCT ON (receipt_id) price, site FROM ${OWN_TOUCHES} ORDER BY receipt_id, seen_at DESC) t GROUP BY 1) r JOIN (SELECT site, sum(fee) spent FROM views GROUP BY 1) k USING (site)
 `);
 /** These need each subject to be a person. */
 const OF_SUBJECTS = lines(`
@@ -51,6 +65,8 @@ const OF_SUBJECTS = lines(`
   WITH seen AS (SELECT c.customer_id, min(shown) AS since FROM ads a JOIN customers c ON c.email = a.email GROUP BY 1) SELECT count(DISTINCT seen.customer_id), sum(amount) FROM seen LEFT JOIN orders o ON o.customer_id = seen.customer_id AND ordered >= since
   SELECT sum(amount) FROM orders WHERE customer_id IN (SELECT c.customer_id FROM customers c JOIN ads a ON a.email = c.email)
 `);
+const UNATTRIBUTED = `SELECT site, sum(price) FROM (SELECT price, site, row_number() OVER (PARTITION BY receipt_id ORDER BY seen_at DESC) n
+  FROM ${BUYS} LEFT JOIN users u ON u.email = c.email LEFT JOIN views v ON v.user_id = u.user_id AND seen_at <= paid_at) t WHERE n = 1 GROUP BY 1`;
 /** Each has a part of the reason, and of the statement that is suggested. */
 const NOT_PRIVATE = [
   [
@@ -78,9 +94,9 @@ const NOT_PRIVATE = [
     'SELECT tier, count(*) FROM users JOIN sales USING (email) GROUP BY 1 ORDER BY 2',
   ],
   [
-    'SELECT floor(revenue / 20) AS band, tier, sum(revenue) FROM users JOIN sales USING (email) WHERE revenue BETWEEN 0 AND 99 GROUP BY band, 2 ORDER BY 1',
+    'SELECT sqrt(revenue) > score AS band, tier, sum(revenue) FROM users JOIN sales USING (email) GROUP BY band, 2 ORDER BY 1',
     'count(DISTINCT email) FILTER',
-    'SELECT tier, sum(revenue) FROM users JOIN sales USING (email) WHERE revenue BETWEEN 0 AND 99 GROUP BY 1',
+    'SELECT tier, sum(revenue) FROM users JOIN sales USING (email) GROUP BY 1',
   ],
 ] as const;
 const CROWDED = `SELECT tier, region, score, grade, count(*) FROM ${BOTH} GROUP BY 1, 2, 3, 4`;
@@ -124,7 +140,7 @@ const limitsIn = ({ statements }: Awaited<ReturnType<typeof shared.plan>>): numb
 
 describe('where each subject has an address of their own', () => {
   const { expectAnswer } = unshared;
-  test.each([...OF_SUBJECTS, ...(LONG_RUN ? EXACT : [])])('%s', (text) => expectAnswer(text));
+  test.each([...OF_SUBJECTS, UNATTRIBUTED, ...(LONG_RUN ? EXACT : [])])('%s', (text) => expectAnswer(text));
 
   test('a table of one row a person carries one event, so 1,200 cells fit', async () => {
     const report = await unshared.plan(CROWDED);
@@ -151,6 +167,25 @@ describe('where subjects share addresses', () => {
     const { statements } = await shared.plan(firstBy('sale_id'));
     expect(statements[0]!.warnings).toMatchObject([{ code: 'key-has-no-order' }]);
     await expect(shared.plan(firstBy('s.email'))).rejects.toThrow('Leave the key out of ORDER BY');
+  });
+
+  test.each([
+    [
+      'SELECT count(*) FROM (SELECT order_id, sku FROM items JOIN orders USING (order_id) JOIN customers USING (customer_id) JOIN ads USING (email) GROUP BY 1, 2) t',
+      'order_id',
+    ],
+    [`SELECT count(*) FROM (SELECT sale_id, ad_id FROM ${TOUCHES} GROUP BY 1, 2) t`, 'ad_id'],
+  ])('%s is refused at the key that would leave its Vault', (text, key) =>
+    expect(shared.plan(text)).rejects.toThrow(new RegExp(`column ${text.indexOf(key) + 1}:[^]*${key} is a key`)),
+  );
+
+  test('a total of one table beside a join says whom it leaves out', async () => {
+    const warningsBeside = async (total: string) =>
+      (await shared.plan(`SELECT (SELECT count(*) FROM ${BOTH}), (${total})`)).statements[0]!.warnings;
+    expect(await warningsBeside('SELECT sum(cost) FROM ads')).toMatchObject([
+      { code: 'only-matchable-people', text: expect.stringContaining('sum(cost) covers only') },
+    ]);
+    expect(await warningsBeside('SELECT count(DISTINCT email) FROM ads')).toEqual([]);
   });
 
   test.each([

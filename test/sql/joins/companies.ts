@@ -35,7 +35,13 @@ export const companyFiles = (shared: number): Files => {
   const sales = customers.flatMap(([id, address]) => upTo(int(0, 2)).map(() => [...event(), id, address, amount()]));
   const orders = customers.flatMap(([id]) => upTo(int(0, 2)).map(() => [...event().slice(0, 2), id, amount()]));
   const items = orders.flatMap(([order]) => upTo(int(1, 2)).map(() => [order, pick(['x', 'y']), int(1, 3)]));
+  const views = users.flatMap(([id]) =>
+    upTo(int(0, 3)).map(() => [...event().toSpliced(1, 1), id, pick(['news', 'shop']), amount()]),
+  );
+  const payments = customers.flatMap(([id]) => upTo(int(0, 2)).map(() => [...event().toSpliced(1, 1), id, amount()]));
   return {
+    'media/views.csv': csv('view_id,seen_at,user_id,site,fee', views),
+    'brand/payments.csv': csv('receipt_id,paid_at,customer_id,price', payments),
     'media/users.csv': csv('user_id,email,tier,region,score', users),
     'media/ads.csv': csv('ad_id,shown,shown_at,user_id,email,campaign_id,channel,cost', ads),
     'media/clicks.csv': csv('click_id,ad_id,user_id,clicked', clicks),

@@ -6,7 +6,7 @@ import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, parse } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
 import { once } from '@scs/protocol/core';
 import { LONG_RUN, soak } from '@scs/protocol/testing/long-run.ts';
 import { put } from '../exports/tried.ts';
@@ -66,3 +66,10 @@ if (LONG_RUN)
 else
   test('the printed numbers hold for one spelling of each form across Vaults', async ({ annotate }) =>
     expectPromisesKept(await allNumbers(), annotate));
+
+test('at most one interval in twenty is open', { timeout: GROUPS * MS_OF_A_GROUP }, async ({ annotate }) => {
+  const numbers = await allNumbers();
+  const open = numbers.filter(({ isOpen }) => isOpen).map(({ description }) => description);
+  await annotate(`${open.length} of ${numbers.length} intervals are open`);
+  expect(open.length, open.slice(0, 10).join('\n')).toBeLessThanOrEqual(0.05 * numbers.length);
+});

@@ -11,6 +11,7 @@ export interface Scored {
   /** Whether it is printed without a mark of bias, and with both ends of its interval. */
   readonly isUnmarked: boolean;
   readonly holds: boolean;
+  readonly isOpen: boolean;
   readonly isTame: boolean;
   readonly isHeavy: boolean;
 }
@@ -58,6 +59,7 @@ export const scored = async (
         description: `${column} of (${key}) is ${truth}, printed ${JSON.stringify(number)}: ${sql}`,
         hasTrueFacts: !number || allowedTruths.some((allowed) => hasFactsOf(number, allowed)),
         isUnmarked: number !== undefined && !number.mayBeBiased && number.high - number.low < Infinity,
+        isOpen: number !== undefined && number.high - number.low === Infinity,
         holds: number !== undefined && holds(number, truth),
         isTame: truth !== null && tameColumns(key.split(',')).includes(column),
         isHeavy: heavyColumns?.(key.split(',')).includes(column) ?? false,

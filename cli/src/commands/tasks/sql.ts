@@ -79,7 +79,9 @@ const check = async (invocation: Given, source: SqlSource, format: string): Prom
   const { catalogue, policy } = inUse;
   const planned = planReport(source, catalogue, postgres, todayOption(invocation));
   const seesVaults = policy !== undefined && !isOffline(invocation);
-  const placement = seesVaults ? await askCluster(invocation, inUse, (kube) => placementOf(planned, kube)) : undefined;
+  const placement = seesVaults
+    ? await askCluster(invocation, inUse, (kube) => placementOf(planned, kube, policy))
+    : undefined;
   const report = await placedReport(planned, placement, catalogue);
   const { statements, table, join } = report;
   checkCost(report);

@@ -406,7 +406,9 @@ const planManifestReport = async (planning: Planning, source: SqlSource): Promis
     throw invalid(`${file}: SQL of class compute selects an audience. Add spec.audience: { expiresSeconds: 604800 }.`);
   const planned = planReport({ ...source, lookalike: manifest.lookalike }, rules.catalogue, postgres, today);
   const mayMove = mayBeJoin(planned) && manifest.spec.sqlPlan === undefined;
-  const placement = mayMove ? await inGroup(planning, ({ kube }) => placementOf(planned, kube)) : undefined;
+  const placement = mayMove
+    ? await inGroup(planning, ({ kube }) => placementOf(planned, kube, rules.policy))
+    : undefined;
   const report = await placedReport(planned, placement, rules.catalogue);
   const spec = withSignedText(manifest, report);
   if (!report.table) throw invalid(`spec.sql of ${file} reads no table. See kubectl symphony tables.`);

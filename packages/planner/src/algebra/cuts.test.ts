@@ -13,7 +13,11 @@ test.each([
   [`sale s JOIN contact c ON ${OF_CONTACT}`, 'fewerRows'],
   [`sale s LEFT JOIN contact c ON ${OF_CONTACT}`, undefined],
   [`contact c LEFT JOIN sale s ON ${OF_CONTACT}`, 'fewerRows'],
-  [`sale s, LATERAL (SELECT FROM contact c WHERE ${OF_CONTACT} ORDER BY cost LIMIT 1) f`, undefined],
+  [`sale s, LATERAL (SELECT FROM contact c WHERE ${OF_CONTACT} ORDER BY cost LIMIT 1) f`, 'fewerRows'],
+  [
+    `sale s, LATERAL (SELECT cost FROM contact c WHERE ${OF_CONTACT} ORDER BY cost LIMIT 1) f WHERE f.cost > 1`,
+    undefined,
+  ],
 ])('a cut in %s has the effect %s', (from, effect) =>
   expect(planned(`SELECT count(*) FROM ${from}`).aggregates[0]!.clipped).toMatchObject({ effect }),
 );

@@ -12,6 +12,7 @@ import type { Expression } from '@scs/protocol/sql';
 import { isDoubled } from './copies.ts';
 import { valuesOf } from './facts.ts';
 import type { PersonRelation } from './relation.ts';
+import { mostRows } from './row-limits.ts';
 import { pointsOf } from './value-set.ts';
 import { column, columnsIn, isTrue } from './value.ts';
 import { relationsIn } from './tables-read.ts';
@@ -92,6 +93,11 @@ const outputNameOf = ({ operator, columns }: PersonRelation, inputName: string):
   return operator.columns.find(({ value }) => value.op === 'column' && value.name === inputName)?.name;
 };
 
+/** In a join, whether the catalogue claims that a person has one row at most in all Vaults together. */
+const isOneRowOfPerson = (relation: PersonRelation): boolean =>
+  mostRows(relation) === 1 &&
+  relationsIn([relation]).every(({ operator, use }) => operator.op !== 'scan' || use?.isPerson === true);
+
 /**
  * The columns in which no two rows of a person agree, unless one is NULL. That is a claim of the
  * catalogue, so a plan that relies on it must also enforce it.
@@ -106,6 +112,8 @@ const declaredKey = (relation: PersonRelation): readonly string[] | undefined =>
     const key = declaredKey(right!);
     return key?.length ? key : undefined;
   }
+  if (operator.op === 'pairing' && isOneRowOfPerson(right!)) return declaredKey(input);
+  if (operator.op === 'pairing' && isOneRowOfPerson(input)) return declaredKey(right!);
   const repeatsRows = ['pairing', 'union'].includes(operator.op) || (operator.op === 'product' && operator.limit !== 1);
   if (repeatsRows) return undefined;
   const names = declaredKey(input)?.map((name) => outputNameOf(relation, name));

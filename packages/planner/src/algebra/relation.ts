@@ -77,7 +77,13 @@ export interface TableUse {
   readonly hasSubject?: boolean;
   /** Whether the catalogue says that no two subjects of a Vault share the identifier. */
   readonly isUnshared?: boolean;
+  /** Set if another table of its Vault must give its subjects their identifier. */
+  readonly lacksIdentifier?: boolean;
+  /** Whether each subject is taken for a person, which needs one Vault. */
+  readonly isPerson?: boolean;
   readonly room?: EventRoom | undefined;
+  /** The most events that a row may carry of a table that declares more than the usual number. */
+  readonly widerRoom?: number | undefined;
 }
 
 export interface PersonRelation extends RelationTree {

@@ -10,7 +10,7 @@ import { isDoubled } from './copies.ts';
 import { assuming, valuesOf, type Facts } from './facts.ts';
 import { isPerPerson, type PersonRelation } from './relation.ts';
 import { pointsOf, union, within, type ValueSet } from './value-set.ts';
-import { column, keyOf, TRUE } from './value.ts';
+import { column, columnsIn, keyOf, TRUE } from './value.ts';
 
 /** A person's most rows in a relation, and the facts that hold within the row limits. */
 interface Limits {
@@ -29,12 +29,40 @@ const aggregateEnds = ({ fn, value = TRUE, filter = TRUE }: Omit<Aggregate, 'nam
   return { low: low < 0 ? rows * low : 0, high: high > 0 ? rows * high : 0 };
 };
 
+/** The most values that these columns have among a person's rows. A pairing repeats the values of one input. */
+const valueCount = (relation: PersonRelation, names: readonly string[]): number => {
+  const { operator, inputs } = relation;
+  if (operator.op === 'project') {
+    const read = operator.columns.filter(({ name }) => names.includes(name)).flatMap(({ value }) => columnsIn(value));
+    return valueCount(inputs[0]!, read);
+  }
+  const place = inputs.findIndex(({ columns }) => names.every((name) => columns.includes(name)));
+  if (place < 0 || !['filter', 'window', 'pairing'].includes(operator.op)) return mostRows(relation);
+  const addsNull = place === 1 && operator.op === 'pairing' && operator.kind !== 'inner';
+  return Math.min(mostRows(relation), valueCount(inputs[place]!, names) + Number(addsNull));
+};
+
+/** The most rows that a filter leaves by keeping one row number of each partition. */
+const pickedRows = ({ inputs, facts, columns }: PersonRelation): number => {
+  const partitionsBehind = ({ operator, inputs: [input] }: PersonRelation, name: string): number => {
+    if (operator.op === 'window' && operator.functions.some((one) => one.name === name && one.fn === 'rowNumber'))
+      return valueCount(input!, operator.partition.flatMap(columnsIn));
+    const value = operator.op === 'project' ? operator.columns.find((one) => one.name === name)?.value : column(name);
+    const passes = ['filter', 'project', 'window'].includes(operator.op);
+    return passes && value?.op === 'column' ? partitionsBehind(input!, value.name) : Infinity;
+  };
+  const pinned = columns.filter((name) => pointsOf(valuesOf(column(name), facts), 1) !== undefined);
+  return Math.min(...pinned.map((name) => partitionsBehind(inputs[0]!, name)));
+};
+
 const rowsOf = (relation: PersonRelation, [left, right]: readonly Limits[]): number => {
   const { operator } = relation;
   if (isPerPerson(relation)) return 1;
   if (!left) return relation.maxRows ?? Infinity;
   if (operator.op === 'pairing' && operator.kind !== 'first') return left.rows * right!.rows;
   if (operator.op === 'union') return left.rows + right!.rows;
+  if (operator.op === 'aggregate') return valueCount(relation.inputs[0]!, operator.keys);
+  if (operator.op === 'filter') return Math.min(left.rows, pickedRows(relation));
   if (operator.op !== 'product') return left.rows;
   if (isDoubled(relation)) return 2 * left.rows;
   if (operator.limit !== undefined) return left.rows * Math.min(operator.limit, right!.rows);

@@ -113,7 +113,7 @@ const dailyKeyMessage = ({ detail, path }: PlanError, plan: SignedPlan): string 
   return `${column} is asked in ranges of at least ${minimumDays} days, and this sets apart single days. Group by date_trunc('${period}', ${column}) instead.`;
 };
 
-/** The masters' advice on fractions does not help where a Vault would have to send a decimal's single values. */
+/** The masters' advice on fractions does not help where the joiner would have to compute with single decimals. */
 const singleDecimalsRefusal = (error: PlanError, plan: SignedPlan, tables: readonly Table[]): Refusal | undefined => {
   if (!isJoin(plan) || error.code !== 'NotInJoins') return undefined;
   const keys = plan.sides
@@ -123,12 +123,23 @@ const singleDecimalsRefusal = (error: PlanError, plan: SignedPlan, tables: reado
     .flatMap(({ columns }) => columns)
     .find(({ name, type }) => type === 'decimal' && keys.includes(name));
   if (!decimal) return undefined;
-  const message = msg`Of a decimal such as ${decimal.name}, a Vault sends a join only each person's sums and extremes. Count bands with FILTER, as in count(DISTINCT ${SUBJECT}) FILTER (WHERE ${decimal.name} < 20), or import the column as whole numbers, such as cents.`;
+  const message = msg`Across Vaults, a decimal such as ${decimal.name} keeps six places, and is only added, multiplied, divided and compared. Count bands with FILTER, as in count(DISTINCT ${SUBJECT}) FILTER (WHERE ${decimal.name} < 20), or import the column as whole numbers, such as cents.`;
   return new Refusal('SqlUnsupported', message, originAt(plan, error.path), { kind: 'singleDecimals' });
+};
+
+/** The masters point at the groups that the planner has added, and their advice fits no attribution. */
+const carriedKeyRefusal = (key: string, tables: readonly Table[]): Refusal => {
+  const owners = tables.filter(({ columns }) => columns.some(({ name, type }) => name === key && type === 'key'));
+  const declare = owners.some((table) => table.key?.includes(key))
+    ? ''
+    : ` If ${key} names one row, declare key: [${key}] in its table's file.`;
+  const message = msg`${key} is a key, which stays in its Vault. After a join across Vaults, it can be counted, and GROUP BY or PARTITION BY can take one key that names a single row of its table.${declare} Or use it in a subquery of its own table, with GROUP BY ${SUBJECT}, ${key}.`;
+  return new Refusal('SqlUnsupported', message, undefined, { kind: 'carriedKey', column: key });
 };
 
 const asRefusal = (error: unknown, plan: SignedPlan, tables: readonly Table[]): unknown => {
   if (!(error instanceof PlanError)) return error;
+  if (error.detail?.kind === 'carriedKey') return carriedKeyRefusal(error.detail.column, tables);
   const ofDecimals = singleDecimalsRefusal(error, plan, tables);
   if (ofDecimals) return ofDecimals;
   const message = dailyKeyMessage(error, plan) ?? sentencesOf(error, tables) + hintFor(error, plan, tables);

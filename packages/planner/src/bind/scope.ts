@@ -79,6 +79,7 @@ export interface Matching {
   /** Collects further tables that must be read from one Vault, because a slice's window stands for all of a person. */
   readonly inOneVault: Set<string>;
   readonly room?: EventRoom | undefined;
+  readonly widerRoom?: number | undefined;
   /** Set if the statement may have preliminary questions, each of which is a join too. */
   readonly asksFirst?: boolean;
 }

@@ -184,7 +184,7 @@ const lacksIdentifier = (table: Table, { column: wanted }: Matching['identifier'
 const joinedTable = (
   table: Table,
   range: RangeVar,
-  { identifier, reads, hasSubject, subjectIsPerson, room }: Matching,
+  { identifier, reads, hasSubject, subjectIsPerson, room, widerRoom }: Matching,
   context: Context,
 ): PrivateQuery => {
   const hasIdentifier = table.identifiers?.some((one) => one.column === identifier.column);
@@ -210,6 +210,9 @@ const joinedTable = (
     vaults: onlyNames(choice),
     events,
     room,
+    widerRoom,
+    ...(!hasIdentifier && { lacksIdentifier: true }),
+    ...(subjectIsPerson?.includes(table.name) && { isPerson: true }),
     ...(hasSubject && { hasSubject }),
     isUnshared: isUnshared(table, identifier),
   };

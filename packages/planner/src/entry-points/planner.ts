@@ -76,6 +76,7 @@ export { planRows, type MeasuredLimits, type PlannedRows, type RowColumn } from 
 export { describePlan } from '../plan-text.ts';
 export { Refusal, SqlError, withinLimit, type LookupRows, type RefusalCode, type SqlSource } from '../refusal.ts';
 export { COARSE_BINS, coarseEdges } from '../split/percentile-grid.ts';
+export { DEFAULT_EVENTS } from '../split/federated/partial-aggregate.ts';
 export { withConditions, withTableNames } from '../table-conditions.ts';
 export { OLDEST_PLANNER, PLANNER_VERSION, plannersFrom, plansWith } from '../version.ts';
 export { textWithScores } from '../parse/score-text.ts';

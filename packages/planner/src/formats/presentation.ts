@@ -97,9 +97,10 @@ export type PresentedSum = z.infer<typeof PresentedSum>;
 
 /**
  * The effect of a join's limit on a person's rows. With `none`, it cuts nobody who keeps to the
- * tables' row limits. With `fewerRows`, it can remove rows, but never add or change one.
+ * tables' row limits. With `fewerRows`, it can remove rows, but never add or change one. `fewerPicks` says
+ * the same of a join that picks latest events, provided that each side is one Vault (format 7).
  */
-const CutEffect = z.enum(['none', 'fewerRows']);
+const CutEffect = z.enum(['none', 'fewerRows', 'fewerPicks']);
 export type CutEffect = z.infer<typeof CutEffect>;
 
 /**
@@ -225,8 +226,9 @@ export const countsValues = ({ blocks }: Pick<PresentedStatement, 'blocks'>): bo
 
 /** The oldest format that holds it, so that as many releases as possible can open the result. */
 export const formatOf = ({ statements }: Presentation): number => {
-  const sums = statements.flatMap(({ aggregates }) => aggregates).flatMap((aggregate) => aggregate.sums);
-  if (sums.some(({ heaviest }) => heaviest)) return 7;
+  const aggregates = statements.flatMap((statement) => statement.aggregates);
+  if (aggregates.some(({ sums }) => sums.some(({ heaviest }) => heaviest))) return 7;
+  if (aggregates.some(({ clipped }) => clipped?.effect === 'fewerPicks')) return 7;
   if (statements.some((one) => one.showsFaintCells)) return 6;
   // Format 4 is only read. Release 8 would open it, and misread what later plans add up.
   if (statements.some((one) => one.statesBounds)) return 5;

@@ -12,7 +12,16 @@ import { compare, condition } from './operators.ts';
 import { aggregateCalls } from './per-person-aggregates.ts';
 import { Refusal, SUBJECT } from '../refusal.ts';
 import { carriedValue, filter, pairedWith, type Ordering, type PersonRelation } from '../algebra/relation.ts';
-import { bindsAll, namedTarget, selectList, translate, type Binding, type Context, type Scope } from '../bind/scope.ts';
+import {
+  bindsAll,
+  findBinding,
+  namedTarget,
+  selectList,
+  translate,
+  type Binding,
+  type Context,
+  type Scope,
+} from '../bind/scope.ts';
 import { enterWith, renamed } from '../bind/sources.ts';
 import {
   and,
@@ -120,6 +129,21 @@ export const besideOuter = (own: readonly Binding[], outer: Scope): Binding[] =>
 };
 
 export type FromScope = (select: SelectStmt, context: Context) => { scope: Scope; conditions: readonly Node[] };
+
+/**
+ * Whether only the identifier ties a subquery to the outer row. Its own tables may then be joined on their subject, as
+ * a partner's impressions and users are.
+ */
+export const isTiedByIdentifier = ({ scope, conditions }: ReturnType<FromScope>): boolean => {
+  const isInner = (node: Node): boolean => bindsAll(node, scope.bindings);
+  const types = conditions.flatMap((node) => {
+    const { operator, left = node, right = node } = binaryOperation(node) ?? {};
+    if (operator !== '=' || isInner(left) === isInner(right)) return [];
+    const inner = as('ColumnRef', isInner(left) ? left : right);
+    return (inner && findBinding(inner, scope.bindings)?.value.type) ?? [];
+  });
+  return types.includes('subject') && !types.includes('key');
+};
 
 /** Makes a value NULL where nothing matches. A `carried` column is NULL there by itself. */
 const nullUnlessMatched = (value: Value, matched: Expression, carried: readonly Expression[]): Value => {

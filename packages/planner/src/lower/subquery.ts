@@ -13,7 +13,7 @@
 import type { ColumnRef, Node, SelectStmt, SubLink } from 'libpg-query';
 import { msg } from '@scs/protocol/core';
 import type { Expression } from '@scs/protocol/sql';
-import { isPlainSelect, joinFirstRow, takesOneRow } from './federated-joins.ts';
+import { isPlainSelect, isTiedByIdentifier, joinFirstRow, takesOneRow } from './federated-joins.ts';
 import { allOf, as, binaryOperation, findOwn, lastName, targetsOf } from '../postgres/syntax-tree.ts';
 import { conditionsOf } from './equalities.ts';
 import { groupResults } from './group-results.ts';
@@ -43,6 +43,7 @@ import {
   type Correlation,
 } from './subquery-joins.ts';
 import { meetsFault } from '../known-faults.ts';
+import { plansWith } from '../version.ts';
 import { checkKeepsRow, checkPartitions, checkPlainRows, readsHiddenName } from './correlation-checks.ts';
 
 interface Decorrelated {
@@ -258,6 +259,12 @@ const translateBySource = (link: SubLink, scope: Scope): Value => {
   return query.kind === 'public' ? ofPublicQuery(link, query, scope) : ofPrivateQuery(link, query, [], scope);
 };
 
+const mayLeaveVault = (select: SelectStmt, context: Context): boolean => {
+  if (!context.report.matching) return false;
+  if (!joinsOnSubject(select, context.tables)) return true;
+  return plansWith(context, 'subqueriesAcrossVaults') && isTiedByIdentifier(fromScope(select, context));
+};
+
 /**
  * Translates a subquery, as constants or a join on keys if possible. If its conditions are too
  * complex for that, each outer row is paired with the subquery's rows. Across Vaults, the joiner
@@ -268,7 +275,7 @@ export const translateSubquery = (link: SubLink, scope: Scope): Value => {
   const select = simplified(link);
   const innerContext = enterWith(select, outerContext);
   if (!readsPrivateRows(select, innerContext)) return translateBySource(link, scope);
-  const isAcrossVaults = outerContext.report.matching !== undefined && !joinsOnSubject(select, outerContext.tables);
+  const isAcrossVaults = mayLeaveVault(select, innerContext);
   if (
     isAcrossVaults &&
     link.subLinkType === 'EXPR_SUBLINK' &&

@@ -1,7 +1,10 @@
 /**
- * Says which tables of a join lie in the same Vaults. The catalogue does not know that, so the client reads it from
- * the Vaults' offers and writes it among the text's findings. The signed text then still decides the plan.
+ * Says which tables of a join lie in the same Vaults, and how much room these have. The catalogue does not know that,
+ * so the client reads it from the Vaults' offers and writes it among the text's findings. The signed
+ * text then still decides the plan.
  */
+import { MAX_CARRIED_GROUPS } from '@scs/protocol/sql';
+import * as z from 'zod';
 import { findingsIn, textWithFinding } from './findings.ts';
 
 export interface Placement {
@@ -9,15 +12,21 @@ export interface Placement {
   readonly sides: readonly (readonly string[])[];
   /** The tables that are read from several Vaults, in each of which a person is another subject. */
   readonly pooled: readonly string[];
+  /** Set if the Vaults have room for more events of a person than usual: for so many. */
+  readonly events?: number | undefined;
 }
 
+const Events = z.coerce.number().int().min(1).max(MAX_CARRIED_GROUPS);
+
 export const placementIn = (text: string): Placement | undefined => {
-  const { sides, pooled } = findingsIn(text);
+  const { sides, pooled, events } = findingsIn(text);
   const names = (row: readonly (string | null)[] = []): string[] => row.filter((name) => name !== null);
-  return sides && { sides: sides.rows.map(names), pooled: names(pooled?.rows[0]) };
+  const room = Events.safeParse(events?.rows[0]?.[0]).data;
+  return sides && { sides: sides.rows.map(names), pooled: names(pooled?.rows[0]), events: room };
 };
 
-export const textWithPlacement = (text: string, { sides, pooled }: Placement): string => {
+export const textWithPlacement = (text: string, { sides, pooled, events }: Placement): string => {
   const withSides = textWithFinding(text, 'sides', { rows: sides.map((side) => [...side]) });
-  return pooled.length > 0 ? textWithFinding(withSides, 'pooled', { rows: [[...pooled]] }) : withSides;
+  const placed = pooled.length > 0 ? textWithFinding(withSides, 'pooled', { rows: [[...pooled]] }) : withSides;
+  return events ? textWithFinding(placed, 'events', { rows: [[String(events)]] }) : placed;
 };

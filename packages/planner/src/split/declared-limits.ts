@@ -9,7 +9,10 @@ export const withDeclaredLimits = (sums: readonly PrivateSum[], relation: Person
   const scans = relationsIn([relation]).filter(({ operator }) => operator.op === 'scan');
   const rows = Math.max(0, ...scans.map(({ maxRows = 0 }) => maxRows));
   if (rows === 0) return sums;
-  const sharing = scans.some(({ use }) => use && !use.isUnshared) && { mayBeShared: true as const };
+  const uses = scans.flatMap(({ use }) => use ?? []);
+  // Only a table with the identifier can say that no two subjects share one.
+  const telling = uses.every((use) => use.lacksIdentifier) ? uses : uses.filter((use) => !use.lacksIdentifier);
+  const sharing = telling.some((use) => !use.isUnshared) && { mayBeShared: true as const };
   return sums.map((sum) => {
     const norm = largestNorm(sum.of, relation);
     const isTighter = norm > 0 && norm < sum.maxNorm && !sum.isCentred;

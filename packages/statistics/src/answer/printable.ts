@@ -85,6 +85,14 @@ export const itemAt = <Item>(items: readonly (Item | undefined)[], index: number
   return item;
 };
 
+type Cuts = NonNullable<PresentedAggregate['clipped']>;
+
+/** If a side has several Vaults, another one's older event can take the place of a lost one. */
+const withEffectIn = (cuts: Cuts, join: JoinSize | undefined): Cuts => {
+  if (cuts.effect !== 'fewerPicks') return cuts;
+  return { ...cuts, effect: join && join.vaults === join.sides ? 'fewerRows' : undefined };
+};
+
 const printableAggregate = (
   aggregate: PresentedAggregate,
   block: PrintableBlock,
@@ -102,6 +110,7 @@ const printableAggregate = (
   if (!fits) throw misfit();
   return {
     ...aggregate,
+    ...(aggregate.clipped && { clipped: withEffectIn(aggregate.clipped, joinSize) }),
     block,
     dimensions: site === undefined ? planned.dimensions : dimensionsAt(planned.dimensions, site),
     sums: sums.map((sum, i) => ({

@@ -55,8 +55,10 @@ const causesIn = (planned: PlannedStatement): string[] => {
   const causes: string[] = [];
   if (planned.blocks.some(({ measures }) => measures.some(({ statistic }) => statistic.kind === 'quantile')))
     causes.push('A percentile is read from a histogram.');
-  if (planned.aggregates.some(({ clipped }) => clipped))
+  if (planned.aggregates.some(({ clipped, isJoined }) => clipped && !isJoined))
     causes.push('A many-to-many join keeps a limited number of matches for each row.');
+  if (planned.aggregates.some(({ clipped, isJoined }) => clipped && isJoined))
+    causes.push("A join across Vaults reads only a limited number of each person's events.");
   if (planned.notes.some(({ code }) => code === 'cells-searched'))
     causes.push('The search for cells leaves out rare values.');
   if (DEPENDS_ON_ORDER.test(planned.text)) causes.push('If rows tie in ORDER BY, each engine may choose another.');

@@ -33,7 +33,7 @@ export interface Checked extends Traced {
   readonly type: ColumnType;
   /** The depth of its expression, with that of each column that it uses. */
   readonly depth: number;
-  /** It is an attribute or a calendar period of one, so no condition decides its value. */
+  /** It is an attribute, its calendar period or its whole units, so no condition decides its value. */
   readonly isAttribute: boolean;
   /** It has one value for each subject. */
   readonly perSubject: boolean;
@@ -214,13 +214,29 @@ const checkTextLookup = (value: Checked, { from, to, type }: Lookup, path: PlanP
   );
 };
 
+/**
+ * Whether the expression is a decimal attribute in units of its last digit, as `round(price * 100)` is. It tells the
+ * same rows apart as the attribute does. A smaller factor could make it a threshold.
+ */
+const isAttributeInUnits = (expression: Expression, scope: Scope): boolean => {
+  if (expression.op !== 'round') return false;
+  const scaled = expression.args[0]!;
+  const [operand, factor] = scaled.op === 'multiply' ? scaled.args : [scaled];
+  const value = operand?.op === 'column' ? scope.columns.get(operand.name) : undefined;
+  if (value?.type !== 'decimal' || !value.isAttribute) return false;
+  const [attribute] = value.shows;
+  const units = factor?.op === 'constant' ? Number(factor.value) : Number(!factor);
+  return attribute?.places !== undefined && units === 10 ** attribute.places;
+};
+
 const checkNode = (expression: Expression, scope: Scope, path: PlanPath): Checked => {
   if (expression.op === 'column') return columnIn(scope, expression.name, path);
   if (expression.op === 'constant')
     return { ...derived(expression.type, []), constant: checkConstant(expression.type, expression.value, path) };
   if ('args' in expression) {
     const args = expression.args.map((arg, i) => checkExpression(arg, scope, [...path, 'args', i]));
-    return checkCall(expression.op, args, path);
+    const result = checkCall(expression.op, args, path);
+    return isAttributeInUnits(expression, scope) ? { ...result, isAttribute: true } : result;
   }
   const value = checkExpression(expression.value, scope, [...path, 'value']);
   refuseKeys([value], path);

@@ -439,3 +439,15 @@ describe('products on values', () => {
     ['an equality that picks one day', paired({ day: 'first' }, 1), 'TooFine'],
   ])('%s is refused', (_, plan, code) => expect(refusalOf(plan)?.code).toBe(code));
 });
+
+test.each([
+  [100, undefined],
+  [10, 'WorkDependsOnData'],
+  [0, 'WorkDependsOnData'],
+])('B4: a price of two places times %i can be grouped by, unless that merges prices: %s', (factor, code) => {
+  const spend = table.columns.find(({ name }) => name === 'spend')!;
+  const priced = { ...table, columns: [{ ...spend, type: 'decimal' as const, places: 2 }] };
+  const units = call('round', call('multiply', column('spend'), integer(factor)));
+  const rows = { op: 'project' as const, input: 0, columns: [{ name: 'units', value: units }] };
+  expect(refusalOf(planOf([scan('spend'), rows, aggregate(1, ['units'])]), priced)?.code).toBe(code);
+});

@@ -56,7 +56,7 @@ const checkCarriedTypes = (columns: readonly Checked[], path: PlanPath): void =>
   if (key) {
     const { name } = [...key.reads][0]!;
     const problem = `${name} is a key, which stays in its Vault; count it with count(DISTINCT ...) and GROUP BY the identifier before the join`;
-    throw notInJoins(problem, path);
+    throw new PlanError('NotInJoins', problem, path, { kind: 'carriedKey', column: name });
   }
   if (columns.some(({ type }) => type === 'decimal')) throw notInJoins(HAS_FRACTIONS, path);
 };

@@ -121,12 +121,13 @@ export const clippingNote = ({ statement, answers, result: { clipped, scaling } 
       ),
     ];
 
-  const who = isHidden ? 'noise hides how many people' : peopleText(clipped).toLowerCase();
+  const who = isHidden ? `up to ${formatNumber(clipped.interval.high)} people` : peopleText(clipped).toLowerCase();
   const fault = `May be biased: ${who} ${hadTooMany}.`;
   // More room would still leave the mark, unless it reaches the table's own limit.
   if (limit >= MAX_CARRIED_GROUPS || (isHidden && most! > MAX_CARRIED_GROUPS))
     return [noteWith(`${fault} Narrow WHERE.`)];
-  const widerTable = `${domain}(events => ${Math.min(most ?? 2 * limit, MAX_CARRIED_GROUPS)})`;
+  const wanted = most !== undefined && most <= MAX_CARRIED_GROUPS ? most : 2 * limit;
+  const widerTable = `${domain}(events => ${Math.min(wanted, MAX_CARRIED_GROUPS)})`;
   return [withAdvice(noteWith(`${fault} Narrow WHERE, or write ${widerTable}.`), fault, `Write ${widerTable}.`)];
 };
 

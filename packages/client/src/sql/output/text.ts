@@ -62,7 +62,7 @@ const markOf = (value: ResultValue): string => {
 const markedInterval = (column: ResultColumn, value: ResultValue): string => {
   const { text, interval } = value;
   if (text === null || !interval) return '';
-  // An interval is open on the side of a possible bias. `unbiased` holds if there is no bias.
+  // An interval is wider on the side of a possible bias. `unbiased` holds if there is no bias.
   const otherwise = interval.unbiased ? ` (else ${intervalText(figuresOf(text, interval.unbiased))})` : '';
   const bias = mayBeBiased(column, value) ? `, may be biased${otherwise}` : '';
   return `${intervalText(figuresOf(text, interval))}${bias}${markOf(value)}`;

@@ -104,12 +104,21 @@ const possibleGroups = (keys: readonly Expression[], { facts }: PersonRelation):
   return groups;
 };
 
+/** A row that can't hold all declared events gets only this many. More would cost much work, and leave the doubt. */
+export const MORE_EVENTS = 2 * DEFAULT_EVENTS;
+
+/** The groups that a row carries of a table that declares so many, within a wider room. */
+const declaredEvents = (most: number, room = DEFAULT_EVENTS): number => {
+  if (most === Infinity) return DEFAULT_EVENTS;
+  return Math.max(DEFAULT_EVENTS, most <= room ? most : Math.min(room, MORE_EVENTS));
+};
+
 /** The groups that a row carries unless the statement says otherwise. */
-const roomFor = (possible: number, rows: PersonRelation, { isUnshared, room }: TableUse): number => {
-  const isSingle = mostRows(rows) === 1;
-  if (isSingle && isUnshared) return 1;
-  const fitting = isSingle ? room?.ofSingleRows : room?.ofOthers;
-  return Math.min(fitting ?? Infinity, possible <= MAX_LISTED_GROUPS ? possible : DEFAULT_EVENTS);
+const roomFor = (possible: number, rows: PersonRelation, { isUnshared, room, widerRoom }: TableUse): number => {
+  const most = mostRows(rows);
+  if (most === 1 && isUnshared) return 1;
+  const fitting = most === 1 ? room?.ofSingleRows : room?.ofOthers;
+  return Math.min(fitting ?? Infinity, possible <= MAX_LISTED_GROUPS ? possible : declaredEvents(most, widerRoom));
 };
 
 /** The most groups that a person is declared to have. A small room must also reckon with shared identifiers. */
@@ -302,6 +311,8 @@ export const pushIntoSlice = (
     keys: pushdown.keys.map(overCarried),
     terms: terms.map(overCarried),
     required: [partial],
+    keepsGreatest:
+      keys[0] !== undefined && pushdown.keys[0] !== undefined && keyOf(keys[0]) === keyOf(pushdown.keys[0]),
     sliceGroups: pushdown.terms.map(({ fn }) => (fn === 'countDistinct' && splitter.countsOnce ? group : undefined)),
   };
 };

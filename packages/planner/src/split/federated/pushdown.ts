@@ -15,6 +15,7 @@ import {
   type Expression,
   type ValueType,
 } from '@scs/protocol/sql';
+import type { Splits } from '../../algebra/cuts.ts';
 import type { EventCut } from '../../algebra/overflows.ts';
 import { textOfCells } from '../../formats/found-keys.ts';
 import { Refusal, SUBJECT } from '../../refusal.ts';
@@ -65,6 +66,8 @@ export interface Parts {
   readonly terms: readonly Expression[];
   /** A person has a row only if each of these partial aggregates has a group. */
   readonly required: readonly PartialAggregate[];
+  /** Set if its rows are a slice's groups, of which the slice keeps those with the greatest first key. */
+  readonly keepsGreatest?: boolean;
   /** With `countsOnce`, each distinct count has the values that tell its slice's groups apart. */
   readonly sliceGroups?: readonly (readonly Expression[] | undefined)[];
 }
@@ -77,9 +80,11 @@ export interface SplitOptions {
   readonly trustsSingleRows?: boolean;
   /** Adds up one side's decimals before they are multiplied or divided by values of the other. */
   readonly sumsBeforeScaling?: boolean;
+  /** Sends each single decimal as an event, in units of its last digit. It needs protocol version 11. */
+  readonly carriesDecimals?: boolean;
 }
 
-export interface Splitter extends SplitOptions {
+export interface Splitter extends SplitOptions, Splits {
   readonly split: (relation: PersonRelation, pushdown: Pushdown) => Parts;
   /** Gives a name that no other column has. */
   readonly name: () => string;
@@ -143,6 +148,21 @@ export const replacing = (
     throw new Refusal('SqlTooLarge', 'This expression is too large. Simplify it.', origins.get(expression));
   };
 };
+
+/** The same aggregate or window function over other columns. */
+export const overColumns = <Call extends Pick<Aggregate, 'value' | 'filter'>>(
+  one: Call,
+  change: (value: Expression) => Expression,
+): Call => ({
+  ...one,
+  ...(one.value && { value: change(one.value) }),
+  ...(one.filter && { filter: change(one.filter) }),
+});
+
+export const argumentsOf = (one: Partial<Pick<Term, 'value' | 'filter'>>): Expression[] => [
+  one.value ?? TRUE,
+  one.filter ?? TRUE,
+];
 
 export const mapTerm = (term: Term, change: (expression: Expression) => Expression): Term => ({
   ...term,

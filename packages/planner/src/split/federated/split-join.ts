@@ -43,6 +43,7 @@ import { unrevisedFaults } from './unrevised-faults.ts';
 import { inWholeNumbers } from './whole-numbers.ts';
 import { clippingOf, pushIntoSlice, localUse, subjectLeavesVault } from './partial-aggregate.ts';
 import { withoutWindow } from './windows.ts';
+import { groupedByTableKey } from './keyed-rows.ts';
 import { mergedGroups, mergingFunction, withCountsOnce, type Merge } from './merged-groups.ts';
 import { splitPair } from './split-pair.ts';
 import {
@@ -130,6 +131,11 @@ const keyOrItsCell = (name: string, read: readonly Expression[]): Expression => 
   return only && others.length === 0 && textOfCells(only)?.op === 'column' ? only : column(name);
 };
 
+const splitInPlaceOf = (splitter: Splitter, operator: object, rewritten: PersonRelation, pushdown: Pushdown): Parts => {
+  splitter.rewrites.getOrInsert(operator, []).push(rewritten);
+  return splitter.split(rewritten, pushdown);
+};
+
 /** Splits a GROUP BY: its input gives partial aggregates, and the joiner merges them. */
 const splitAggregate = (
   splitter: Splitter,
@@ -141,6 +147,8 @@ const splitAggregate = (
   const terms = pushdown.terms.map(ofOneRow);
   const wanted = new Set([...afterwards, ...pushdown.keys, ...terms].flatMap(columnsIn));
   const used = aggregates.filter(({ name }) => wanted.has(name));
+  const ofTable = groupedByTableKey(input!, keys, used);
+  if (ofTable) return splitInPlaceOf(splitter, operator, ofTable, pushdown);
   const groupKeys = keys.map((name) => keyOrItsCell(name, [...afterwards, ...pushdown.keys, ...terms]));
   const merging = new Merging(input!, groupKeys);
   const merges = used.map((one) => merging.add(one));
@@ -198,7 +206,8 @@ const splitRelation = (splitter: Splitter, relation: PersonRelation, pushdown: P
   const use = localUse(relation);
   if (use) return pushIntoSlice(splitter, relation, use, pushdown);
   if (operator.op === 'aggregate') return splitAggregate(splitter, relation, operator, pushdown);
-  if (operator.op === 'window') return splitter.split(withoutWindow(relation, operator, pushdown), pushdown);
+  if (operator.op === 'window')
+    return splitInPlaceOf(splitter, operator, withoutWindow(relation, operator, pushdown), pushdown);
   if (operator.op === 'union') return splitUnion(splitter, inputs, pushdown);
   if (operator.op === 'product') throw subjectLeavesVault(origins.get(operator));
   if (operator.op === 'pairing') return splitPair(splitter, relation, operator, pushdown);
@@ -289,7 +298,7 @@ const clippedOf = (splitter: Splitter, relation: PersonRelation, { required }: P
     relation: subjectsIn(overflow.relation),
     limit: 1,
   }));
-  return { relation: clippedPeople(splitter, required, carriedOverflows), ...describedCuts(relation, cuts) };
+  return { relation: clippedPeople(splitter, required, carriedOverflows), ...describedCuts(relation, cuts, splitter) };
 };
 
 /** Subqueries that read each other twice could make the work grow without end. */
@@ -302,6 +311,8 @@ const newSplitter = (location: number | undefined, options: SplitOptions): Split
     ...options,
     name: () => `_${names++}`,
     clipping: new Map(),
+    rewrites: new Map(),
+    picks: new Map(),
     split: (input, pushdown) => {
       if (splits++ > MAX_SPLITS)
         throw new Refusal('SqlTooLarge', 'This join has too many steps. Simplify it.', location);
@@ -340,6 +351,8 @@ const REMEDIES: Readonly<Record<string, keyof SplitOptions>> = {
   repeatedRows: 'trustsSingleRows',
 };
 
+const REMEDIES_FOR_FRACTIONS = ['sumsBeforeScaling', 'carriesDecimals'] as const;
+
 /** `relation` has the grouping's rows, as if they lay in one place. Throws Refusal. */
 export const splitFederatedJoin = (
   grouping: Grouping,
@@ -348,10 +361,10 @@ export const splitFederatedJoin = (
 ): Grouping => {
   try {
     const split = splitGrouping(grouping, relation, options);
-    const whole = inWholeNumbers(split);
+    const whole = inWholeNumbers(split, options);
     // A grouping that needs true fractions comes back as it is.
-    if (whole === split && !options.sumsBeforeScaling)
-      return splitFederatedJoin(grouping, relation, { ...options, sumsBeforeScaling: true });
+    const forFractions = whole === split && REMEDIES_FOR_FRACTIONS.find((option) => !options[option]);
+    if (forFractions) return splitFederatedJoin(grouping, relation, { ...options, [forFractions]: true });
     for (const fault of unrevisedFaults(whole)) meetsFault(fault);
     return whole;
   } catch (error) {

@@ -8,7 +8,8 @@
  */
 import type { Expression } from '@scs/protocol/sql';
 import { isPerPerson, type Ordering, type PersonRelation, type RelationTree } from '../../algebra/relation.ts';
-import { valuesOf } from '../../algebra/facts.ts';
+import type { PickKind } from '../../algebra/cuts.ts';
+import { assuming, valuesOf } from '../../algebra/facts.ts';
 import {
   and,
   call,
@@ -23,6 +24,7 @@ import {
   withOrigin,
 } from '../../algebra/value.ts';
 import {
+  argumentsOf,
   AskedTerms,
   conjunctsOf,
   distinctKeyRefusal,
@@ -194,7 +196,7 @@ const placeConditions = (
 };
 
 /** One side after its split. Over `tree`, `to[i]` stands for the key or placeholder `from[i]`. */
-interface SplitSide extends Pick<Parts, 'tree' | 'required'> {
+interface SplitSide extends Pick<Parts, 'tree' | 'required' | 'keepsGreatest'> {
   /** The `sliceGroups` of its terms, by the keys of their placeholders. */
   readonly sliceGroups: readonly (readonly [string, readonly Expression[] | undefined])[];
   readonly from: readonly Expression[];
@@ -241,8 +243,23 @@ const splitRight = (
     from: [...keys, ...asked.placeholders],
     to: [...keyColumns, ...terms],
     sliceGroups: asked.placeholders.map((one, i) => [keyOf(one), parts.sliceGroups?.[i]?.map(groupColumn)]),
+    keepsGreatest: parts.keepsGreatest === true,
     orderColumns: names.slice(0, sortKeys.length),
   };
+};
+
+/** `read` has the values that are computed from the pairs. */
+const pickKind = (
+  { on, order: [first, ...others] }: Pairing,
+  { facts }: PersonRelation,
+  { owns }: Input,
+  { keepsGreatest }: SplitSide,
+  read: readonly Expression[],
+): PickKind => {
+  if (!read.flatMap(columnsIn).some(owns)) return 'unread';
+  if (!first?.descending || others.length > 0 || !keepsGreatest) return 'other';
+  // A slice takes NULL for the least value, and so cuts it first.
+  return first.nullsFirst && valuesOf(first.value, assuming(facts, on)).nullable ? 'other' : 'latest';
 };
 
 const pairKind = ({ takesOne, isInner }: Sides): 'first' | 'inner' | 'left' => {
@@ -252,10 +269,11 @@ const pairKind = ({ takesOne, isInner }: Sides): 'first' | 'inner' | 'left' => {
 
 export const splitPair = (
   splitter: Splitter,
-  { inputs, operator }: PersonRelation,
+  relation: PersonRelation,
   pairing: Pairing,
   pushdown: Pushdown,
 ): Parts => {
+  const { inputs, operator } = relation;
   const sides = sidesOf(splitter, inputs, pairing, pushdown);
   const conditions = placeConditions(pairing, pushdown, sides);
   const terms = pushdown.terms.map((term) => partOf(term, sides));
@@ -264,6 +282,8 @@ export const splitPair = (
   const leaves = leavesIn([...conditions.on, ...conditions.afterwards, ...pushdown.keys, ...terms]);
   const left = splitLeft(splitter, sides.left, conditions.left, leaves);
   const right = splitRight(splitter, sides.right, conditions.right, leaves, pairing.order);
+  const read = [...conditions.afterwards, ...pushdown.keys, ...pushdown.terms.flatMap(argumentsOf)];
+  splitter.picks.getOrInsert(operator, []).push(pickKind(pairing, relation, sides.right, right, read));
 
   const matched = splitter.name();
   const hasMatch = column(matched);

@@ -9,9 +9,10 @@ import type { Constant, Contribution, Expression } from '@scs/protocol/sql';
 import { remembered } from '@scs/protocol/core';
 import { valuesOf } from '../../algebra/facts.ts';
 import { KEEP_PLACES, MAX_JOINED_PLACES, placesIn, placesOfConstant } from '../../algebra/places.ts';
-import type { PartialAggregate, RelationTree } from '../../algebra/relation.ts';
+import { project, type PartialAggregate, type PersonRelation, type RelationTree } from '../../algebra/relation.ts';
 import { call, column, constant, constantIn, decimalText, integer, origins, withOrigin } from '../../algebra/value.ts';
 import type { Grouping } from '../../model.ts';
+import { overColumns, replacing, type SplitOptions } from './pushdown.ts';
 
 /** The places of each column that stands for a decimal. */
 type Places = ReadonlyMap<string, number | undefined>;
@@ -70,6 +71,13 @@ const rounded = ({ value, places }: Scaled): Expression => {
   return call('divide', call('add', value, signedHalf), integer(2 * half));
 };
 
+/** The joiner's division rounds toward zero. */
+const floored = ({ value, places }: Scaled): Expression => {
+  if (!places) return value;
+  const belowZero = call('case', call('lt', value, integer(0)), integer(10 ** places - 1), integer(0));
+  return call('divide', call('subtract', value, belowZero), integer(10 ** places));
+};
+
 /** For example, 9.25 becomes 925 with two places. */
 const scaledDecimal = (decimal: Constant): Scaled => {
   const digits = decimal && String(BigInt(String(decimal).replace('.', '')));
@@ -96,6 +104,7 @@ const scaled = (expression: Expression, columns: Places): Scaled => {
   if (op === 'multiply') return scaledProduct(args[0]!, args[1]!);
   if (op === 'divide') return scaledQuotient(args[0]!, args[1]!);
   if (op === 'round') return { value: rounded(args[0]!) };
+  if (op === 'floor') return { value: floored(args[0]!) };
   if (op !== 'case' && !KEEP_PLACES.has(op) && !COMPARISONS.has(op)) throw new HasFractions();
 
   // Give all operands the same places. Those of CASE are: when, then, when, then, ..., else.
@@ -104,23 +113,41 @@ const scaled = (expression: Expression, columns: Places): Scaled => {
   return { value: withSameOrigin(call(op, ...aligned)), places: COMPARISONS.has(op) ? undefined : places };
 };
 
-const scaledPartial = (partial: PartialAggregate): { partial: PartialAggregate; columns: Places } => {
+const inUnits = (value: Expression, places: number): Expression => call('round', shifted(value, places));
+
+/** The rows with each decimal key in whole units. Aggregates read the decimal itself under another name. */
+const withWholeKeys = (rows: PersonRelation, keys: readonly string[], places: Places) => {
+  const exact = keys.map((name, i) => ({ name: `_exact${i}`, value: column(name) }));
+  const columns = rows.columns.map((name) => ({
+    name,
+    value: keys.includes(name) ? inUnits(column(name), places.get(name)!) : column(name),
+  }));
+  return {
+    rows: keys.length > 0 ? project(rows, [...columns, ...exact]) : rows,
+    overRows: replacing(
+      keys.map(column),
+      exact.map(({ name }) => column(name)),
+    ),
+  };
+};
+
+const scaledPartial = (
+  partial: PartialAggregate,
+  { carriesDecimals }: SplitOptions,
+): { partial: PartialAggregate; columns: Places } => {
   const { relation } = partial;
   const { operator, facts } = relation;
   const decimals = relation.columns.filter((name) => valuesOf(column(name), facts).type === 'decimal');
   const columns = new Map(decimals.map((name) => [name, checkedPlaces(placesIn(column(name), relation))]));
   if (operator.op !== 'aggregate' || columns.size === 0) return { partial, columns };
-  if (operator.keys.some((name) => columns.has(name))) throw new HasFractions();
-  const aggregates = operator.aggregates.map((one) =>
-    columns.has(one.name) ? { ...one, value: call('round', shifted(one.value!, columns.get(one.name)!)) } : one,
-  );
-  return {
-    partial: {
-      ...partial,
-      relation: { ...relation, operator: withOrigin({ ...operator, aggregates }, origins.get(operator)) },
-    },
-    columns,
-  };
+  const keys = operator.keys.filter((name) => columns.has(name));
+  if (keys.length > 0 && !carriesDecimals) throw new HasFractions();
+  const { rows, overRows } = withWholeKeys(relation.inputs[0]!, keys, columns);
+  const aggregates = operator.aggregates
+    .map((one) => overColumns(one, overRows))
+    .map((one) => (columns.has(one.name) ? { ...one, value: inUnits(one.value!, columns.get(one.name)!) } : one));
+  const whole = withOrigin({ ...operator, aggregates }, origins.get(operator));
+  return { partial: { ...partial, relation: { ...relation, operator: whole, inputs: [rows] } }, columns };
 };
 
 const scaledOperator = (
@@ -185,8 +212,8 @@ const scaledContribution = (of: Contribution, columns: Places): Contribution => 
  * Rewrites a grouping for the joiner. A grouping that needs true fractions stays as it is, and the
  * plan's check then says where.
  */
-export const inWholeNumbers = (grouping: Grouping): Grouping => {
-  const partialOf = remembered(scaledPartial);
+export const inWholeNumbers = (grouping: Grouping, options: SplitOptions): Grouping => {
+  const partialOf = remembered((partial: PartialAggregate) => scaledPartial(partial, options));
   const treeOf = remembered((tree: RelationTree): ScaledTree => {
     if (tree.partial) {
       const { partial, columns } = partialOf(tree.partial);

@@ -7,12 +7,13 @@
 import { msg } from '@scs/protocol/core';
 import type { Expression, WindowFunction } from '@scs/protocol/sql';
 import { assuming, valuesOf } from '../../algebra/facts.ts';
-import { aggregate, filter, pairedWith, project, type PersonRelation } from '../../algebra/relation.ts';
-import { and, call, column, columnsIn, integer, origins, TRUE } from '../../algebra/value.ts';
+import { aggregate, pairedWith, project, type PersonRelation } from '../../algebra/relation.ts';
+import { and, call, column, columnsIn, integer, origins } from '../../algebra/value.ts';
 import type { Sorting } from '../../algebra/window.ts';
 import { Refusal, SUBJECT } from '../../refusal.ts';
 import { belowProjections, firstRowsOf, hasOneRowFor, inInputOf, readsAll } from './first-rows.ts';
-import { partition, type Pushdown } from './pushdown.ts';
+import { keyedRowsOf } from './keyed-rows.ts';
+import { argumentsOf, overColumns, type Pushdown } from './pushdown.ts';
 
 type Window = Extract<PersonRelation['operator'], { op: 'window' }>;
 
@@ -21,10 +22,6 @@ const TIES_IN_A_KEY =
 
 const named = (names: readonly string[]) => names.map((name) => ({ name, value: column(name) }));
 const isRank = ({ fn }: WindowFunction): boolean => fn === 'rank' || fn === 'denseRank';
-const valuesIn = ({ value = TRUE, filter: where = TRUE }: Pick<WindowFunction, 'value'> & { filter?: Expression }) => [
-  value,
-  where,
-];
 
 /** The values that a window needs of each partition. A rank needs the first row's values of ORDER BY. */
 const resultsOf = (rows: PersonRelation, keys: readonly Expression[], { order, functions }: Window) => {
@@ -71,42 +68,16 @@ const mapped = (window: Window, change: (value: Expression) => Expression): Wind
   ...window,
   partition: window.partition.map(change),
   order: window.order.map((key) => ({ ...key, value: change(key.value) })),
-  functions: window.functions.map((one) => ({
-    ...one,
-    ...(one.value && { value: change(one.value) }),
-    ...(one.filter && { filter: change(one.filter) }),
-  })),
+  functions: window.functions.map((one) => overColumns(one, change)),
 });
 
-/**
- * Takes a partition that is one row of a joined table. Its key stays in the Vault. But rows that agree in all that the
- * join reads have the same results, so those values stand in for the key.
- */
-const overRowsOfOneTable = (relation: PersonRelation, conditions: readonly Expression[], window: Window) => {
-  const { operator, inputs } = relation;
-  if (operator.op !== 'pairing' || operator.kind === 'first') return undefined;
-  const place = inputs.findIndex((one) => readsAll(window.partition, one) && hasOneRowFor(one, window.partition));
-  if (place < 0 || (place === 1 && operator.kind !== 'inner')) return undefined;
-  const withInput = (input: PersonRelation, where: readonly Expression[]): PersonRelation => {
-    const both = inputs.with(place, input);
-    const facts = new Map([...input.facts, ...relation.facts]);
-    const columns = [...both.flatMap((one) => one.columns), operator.matched];
-    return filter(
-      { ...relation, inputs: both, columns, facts, depth: Math.max(relation.depth, input.depth + 1) },
-      and(...where),
-    );
-  };
-  const [own, across] = partition(conditions, (one) => readsAll([one], inputs[place]!));
-  const kept = filter({ ...inputs[place]!, depth: relation.depth }, and(...own));
-  const read = [
-    operator.on,
-    ...across,
-    ...window.order.map(({ value }) => value),
-    ...window.functions.flatMap(valuesIn),
-  ];
-  const keys = [...new Set(read.flatMap(columnsIn))].filter((name) => kept.columns.includes(name)).map(column);
-  const extended = withResults(kept, withInput(aggregate(kept, keys, [], undefined).relation, across), keys, window);
-  return { relation: withColumns(withInput(extended.relation, across), extended.results, window) };
+/** Takes a partition that is one row of a joined table. */
+const overRowsOfOneTable = (join: PersonRelation, conditions: readonly Expression[], window: Window) => {
+  const read = [...window.order.map(({ value }) => value), ...window.functions.flatMap(argumentsOf)];
+  const keyed = keyedRowsOf(join, conditions, window.partition, read);
+  if (!keyed || !readsAll(window.partition, keyed.rows)) return undefined;
+  const extended = withResults(keyed.rows, keyed.matches, keyed.standIns, window);
+  return { relation: withColumns(keyed.joinedWith(extended.relation), extended.results, window) };
 };
 
 const withPartitionResults = (input: PersonRelation, window: Window): PersonRelation => {
@@ -146,13 +117,15 @@ export const withoutWindow = (
   operator: Window,
   { conditions, keys, terms }: Pushdown,
 ): PersonRelation => {
-  const read = [...conditions, ...keys, ...terms.flatMap(({ value = TRUE, filter: where }) => [value, where])].flatMap(
-    columnsIn,
-  );
+  const read = [...conditions, ...keys, ...terms.flatMap(argumentsOf)].flatMap(columnsIn);
   const functions = operator.functions.filter(({ name }) => read.includes(name));
   const [first] = functions;
   if (!first) return inputs[0]!;
-  const sorted = [...operator.partition, ...operator.order.map(({ value }) => value), ...functions.flatMap(valuesIn)];
+  const sorted = [
+    ...operator.partition,
+    ...operator.order.map(({ value }) => value),
+    ...functions.flatMap(argumentsOf),
+  ];
   const input = withoutUnread(inputs[0]!, [...read, ...sorted.flatMap(columnsIn)]);
   const sorting = withoutTieBreakers(operator, input);
   const isFirst =

@@ -77,10 +77,12 @@ const lossByDeclaration = (
   };
 };
 
+export const peopleIn = ({ smooth }: Population): number => quantilesOf(smooth, ({ counts }) => total(counts))(0.5);
+
 /** Finds the most that hidden people may add to the estimate of a clipped sum. */
 export const hiddenLoss = ({ histogram, sum, bound, limit, heaviest }: ClippedPeople): HiddenLoss => {
   const population = populationOf(histogram, sum);
-  const people = quantilesOf(population.smooth, ({ counts }) => total(counts))(0.5);
+  const people = peopleIn(population);
   const amount = quantilesOf(population.smooth, (draw) => draw.amount)(0.5);
   const hidden = hiddenPeopleIn(histogram, population);
   const shareOf = (count: number, norm: number): number => (count * Math.max(0, norm - bound)) / amount;

@@ -70,10 +70,10 @@ test.each([
 });
 
 test.each([
-  [CURRENT, { value: 200, bias: aBias(5), openSides: [] }],
+  [CURRENT, { value: 200, bias: aBias(5), biasShifts: [] }],
   [
     { ...CURRENT, mayBeBiased: true },
-    { value: 250, openSides: [-Infinity, Infinity] },
+    { value: 250, biasShifts: [-Infinity, Infinity] },
   ],
   [{ allowsForSelection: true }, { value: 250, bias: undefined }],
 ])('with %o, 250 rows of 100 people who have two at most are %o', (flags, expected) => {

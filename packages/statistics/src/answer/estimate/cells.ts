@@ -8,6 +8,7 @@ import { placesOfCell } from '@scs/planner/formats';
 import type { Constant } from '@scs/protocol/sql';
 import { BOTH_SIDES, openSides } from '../intervals/bias.ts';
 import { knownRange } from '../intervals/known-range.ts';
+import { shiftsByLostEvents } from '../intervals/lost-events.ts';
 import { biasOf } from '../intervals/marks.ts';
 import { keptWithin, notNegativeInTotal } from '../intervals/possible.ts';
 import type { PrintableAggregate, PrintableBlock, PrintableMeasure, PrintableStatement } from '../printable.ts';
@@ -82,7 +83,9 @@ const possibleValues = (
     const clamped = keptWithin(unclamped, range, noised[wholeOf(measure, aggregate)]);
     if (!allowsForSelection) return isAdditive(measure) ? unclamped : clamped;
     const bias = statesBounds ? biasOf(measure, sums, cell) : undefined;
-    return { ...clamped, range, bias, openSides: mayBeBiased ? BOTH_SIDES : openSides(estimated, measure) };
+    if (mayBeBiased) return { ...clamped, range, bias, biasShifts: BOTH_SIDES };
+    const biasShifts = [...openSides(estimated, measure), ...shiftsByLostEvents(estimated, measure, cell)];
+    return { ...clamped, range, bias, biasShifts };
   });
 };
 

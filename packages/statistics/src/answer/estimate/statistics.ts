@@ -26,8 +26,8 @@ export interface NoisedValue {
   readonly draws: () => readonly number[];
   /** The values that it can have in its cell. */
   readonly range?: Interval;
-  /** The sides on which it may be biased, as intervals/bias.ts gives them. */
-  readonly openSides?: readonly number[];
+  /** How far a bias without an estimate may have moved the truth. An infinite shift opens its side. */
+  readonly biasShifts?: readonly number[];
   readonly bias?: Bias | undefined;
   /** Set for a percentile whose interval is wide because of its bins, and not because of noise. */
   readonly isCoarse?: boolean | undefined;
@@ -130,6 +130,8 @@ const standardError = ([n = 0, sum = 0, squares]: readonly number[]): number => 
 };
 
 export const isAdditive = ({ statistic: { kind } }: PrintableMeasure): boolean => kind === 'count' || kind === 'sum';
+
+export const isMean = ({ statistic: { kind } }: PrintableMeasure): boolean => kind === 'mean' || kind === 'sampleMean';
 
 /** The values that a statistic can have at all. */
 export const rangeOf = ({

@@ -21,7 +21,7 @@ import { computedBiases, correlationFactors, shiftsByBias, shiftsByRivals } from
 import { intervalAround, simulate, wideningFor, type Evaluation } from './simulation.ts';
 
 export interface ShownInterval extends Interval {
-  /** Set if it is open on the side of a possible bias: the interval that holds without one. */
+  /** Set if it allows for a bias without an estimate: the interval that holds without one. */
   readonly unbiased?: Interval | undefined;
 }
 
@@ -47,11 +47,11 @@ export interface ShownValue {
 
 export const WITHHELD: ShownValue = { text: null, isWithheld: true };
 
-/** Keeps a number and its interval's `ends` in the possible range, and opens the biased sides. */
-const shownValue = (text: string, ends: Interval, range: Interval, openSides: readonly number[]): ShownValue => {
+/** Keeps a number and its interval's `ends` in the possible range, and widens the biased sides. */
+const shownValue = (text: string, ends: Interval, range: Interval, biasShifts: readonly number[]): ShownValue => {
   const { value, ...unbiased } = nearestPossible(Number(text), ends, range);
-  const { low, high } = nearestPossible(value, widened(unbiased, openSides), range);
-  const interval: ShownInterval = openSides.length > 0 ? { low, high, unbiased } : { low, high };
+  const { low, high } = nearestPossible(value, widened(unbiased, biasShifts), range);
+  const interval: ShownInterval = biasShifts.length > 0 ? { low, high, unbiased } : { low, high };
   const shown = { text: value === Number(text) ? text : String(value), interval };
   const mostlyNoise = isMostlyNoise(ends) || isMostlyNoise(unbiased);
   const intervalMisleads = mostlyNoise !== isMostlyNoise(interval);
@@ -95,8 +95,8 @@ const valueOfMatches = (text: string, matches: readonly MeasureInCell[]): ShownV
   const { low, high } = spanOf(matches.map(({ interval }) => interval()));
   const range = spanOf(matches.map((one) => one.range ?? rangeOf(measure)));
   const ends = measure.whole ? { low: Math.floor(low), high: Math.ceil(high) } : { low, high };
-  const openSides = matches.flatMap((one) => one.openSides ?? []);
-  const shown = shownValue(text, widened(ends, farSides(measure, Number(text), ends)), range, openSides);
+  const biasShifts = matches.flatMap((one) => one.biasShifts ?? []);
+  const shown = shownValue(text, widened(ends, farSides(measure, Number(text), ends)), range, biasShifts);
   const biases = matches.filter(isBiased).map(({ bias }) => bias!);
   return markedFor(biases, shown, range);
 };
@@ -158,7 +158,7 @@ export const computedValues = (
   const drawsAt = lazily(simulate, evaluation);
   const correlationFactorAt = lazily(correlationFactors, evaluation);
   const rivalShiftsAt = lazily(shiftsByRivals, evaluation);
-  const openSidesAt = lazily(shiftsByBias, evaluation);
+  const biasShiftsAt = lazily(shiftsByBias, evaluation);
   const biasAt = lazily(computedBiases, evaluation);
   const widening = wideningFor(statement, [...cells.values()].flat().length);
   // Results up to release 5 lack this flag, and must print unchanged.
@@ -180,10 +180,10 @@ export const computedValues = (
       const shifts = hidden?.textsAt(row, column).map((other) => Number(other ?? text) - Number(text)) ?? [];
       if (hasAnyRival) shifts.push(...rivalShiftsAt(row, column));
       const ends = widened(ofNoise, shifts.filter(Number.isFinite));
-      const openSides = mayBeBiased ? openSidesAt(row, column) : [];
+      const biasShifts = mayBeBiased ? biasShiftsAt(row, column) : [];
       // An end below the first place would mark a rank as one that may be zero.
       const low = range === PLACES ? clamp(ends.low, PLACES) : ends.low;
-      const shown = shownValue(text, { ...ends, low }, range, openSides);
+      const shown = shownValue(text, { ...ends, low }, range, biasShifts);
       const bias = biasAt(row, column);
       const isMarked = bias !== undefined && (bias.inheritsMark || outweighs(bias, Number(text), ends));
       return isMarked ? markedFor([bias], shown, range) : shown;

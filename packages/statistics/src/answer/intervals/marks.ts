@@ -6,7 +6,7 @@
  */
 import { CELL_BIAS } from '../../tuning.ts';
 import type { Interval } from '../../numbers/gaussian.ts';
-import { isAdditive, noisedValue, type NoisedValue } from '../estimate/statistics.ts';
+import { isAdditive, isMean, noisedValue, type NoisedValue } from '../estimate/statistics.ts';
 import type { PrintableMeasure } from '../printable.ts';
 import type { Bias, EstimatedSum } from '../sums.ts';
 import { BOTH_SIDES } from './bias.ts';
@@ -34,9 +34,9 @@ export const biasOf = (measure: PrintableMeasure, sums: readonly EstimatedSum[],
   const ofSums = measure.sums.map((index) => sums[index]!.bias?.(cell));
   if (ofSums.every((bias) => bias === undefined)) return undefined;
   const openSides = ofSums.flatMap((bias) => bias?.openSides ?? []);
-  const isMean = measure.statistic.kind === 'mean' || measure.statistic.kind === 'sampleMean';
   // Nothing shows what a cell lost of its squares and products.
-  if (!isMean && !isAdditive(measure)) return { likely: 0, most: 0, openSides: openSides.length > 0 ? BOTH_SIDES : [] };
+  if (!isMean(measure) && !isAdditive(measure))
+    return { likely: 0, most: 0, openSides: openSides.length > 0 ? BOTH_SIDES : [] };
   const valueOf = (inputs: readonly EstimatedSum[]): number => noisedValue(measure, inputs, cell, 0).value;
   const shiftBy = (size: 'likely' | 'most'): number => {
     const shifted = sums.map((sum) => ({ ...sum, value: () => sum.value(cell) + (sum.bias?.(cell)[size] ?? 0) }));
@@ -44,6 +44,6 @@ export const biasOf = (measure: PrintableMeasure, sums: readonly EstimatedSum[],
     return Number.isNaN(shift) ? 0 : shift;
   };
   // A mean whose count is clipped with its sum stays a weighted mean of its people's values.
-  const isWeightedMean = isMean && ofSums[0] !== undefined;
+  const isWeightedMean = isMean(measure) && ofSums[0] !== undefined;
   return { likely: shiftBy('likely'), most: shiftBy('most'), openSides: isWeightedMean ? [] : openSides };
 };

@@ -9,9 +9,31 @@ test.each<[string, (row: CellRow) => number | null, number[]]>([
   ['vanishes', ({ value0 }) => (value0 > 0 ? null : 1), [-Infinity, Infinity]],
 ])('a number that %s with a biased cell is open on that side, and its neighbour is not', (_, formula, sides) => {
   const sidesAt = shiftsByBias(
-    anEvaluation({ a: [aValue(0, 0, { openSides: [Infinity] })], b: [aValue(0)], c: undefined }, eachCell(formula)),
+    anEvaluation({ a: [aValue(0, 0, { biasShifts: [Infinity] })], b: [aValue(0)], c: undefined }, eachCell(formula)),
   );
   expect([sidesAt(0, 1), sidesAt(1, 1)]).toEqual([sides, []]);
+});
+
+test.each<[string, (row: CellRow, sql: string) => number | null, number, number[]]>([
+  ['a sum', ({ value0, value1 }) => value0 + value1, 5, [-45, 65]],
+  ['a ratio', ({ value0, value1 }) => value0 / value1, 5, [-6, 22]],
+  [
+    'a ratio that may lose its divisor',
+    ({ value0, value1 }, sql) => (sql === 'positive' && value1 <= 0 ? null : value0 / value1),
+    20,
+    [-Infinity, Infinity],
+  ],
+])('limited biases move %s together', (_, formula, byDivisor, ends) => {
+  const evaluation = anEvaluation(
+    { a: [aValue(100, 0, { biasShifts: [-40, 60] }), aValue(10, 0, { biasShifts: [-byDivisor, byDivisor] })] },
+    eachCell(formula),
+    {
+      measures: [aMeasure('sum', [0]), aMeasure('sum', [1])],
+      statement: { unlimitedPostProcessing: { sql: 'unlimited', positiveSql: 'positive' } },
+    },
+  );
+  const shifts = shiftsByBias(evaluation)(0, 1);
+  expect([Math.min(...shifts), Math.max(...shifts)]).toEqual(ends);
 });
 
 test('a computed number inherits the mark of its cell, but the biases cancel in a total', () => {
@@ -59,7 +81,7 @@ test.each([
 ])('with %i open cells, a total is probed or else left open: %j', (length, sides) => {
   const cells = Array.from({ length }, (_, key) => [
     key,
-    [aValue(9, 0, { openSides: [Infinity], bias: aBias(0, 0, [Infinity]) })],
+    [aValue(9, 0, { biasShifts: [Infinity], bias: aBias(0, 0, [Infinity]) })],
   ]);
   const evaluation = anEvaluation(Object.fromEntries(cells), allCells);
   expect([shiftsByBias(evaluation)(0, 1), computedBiases(evaluation)(0, 1)!.openSides]).toEqual([sides, sides]);

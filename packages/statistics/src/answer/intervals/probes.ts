@@ -6,7 +6,8 @@
  * it has too few people. It is heavy if clipping took a larger share from it than from the others,
  * and its numbers may then be marked as biased.
  */
-import { SIMULATIONS } from '../../numbers/gaussian.ts';
+import { remembered } from '@scs/protocol/core';
+import { clamp, SIMULATIONS, UNBOUNDED } from '../../numbers/gaussian.ts';
 import { sampleFunction } from '../printable.ts';
 import { exactly, type NoisedValue } from '../estimate/statistics.ts';
 import type { Bias } from '../sums.ts';
@@ -19,8 +20,12 @@ import { changed, follower, shifted, textToRerun, valuesIn, type CellsByBlock, t
 /** How far each probe moved a value of the shown rows. NaN if it left no value. */
 type Shifts = (row: number, column: number) => number[];
 
-const shiftsUnder = (evaluation: Evaluation, probes: readonly CellsByBlock[], match?: Matcher): Shifts => {
-  const follow = follower(evaluation, textToRerun(evaluation).sql, match);
+const shiftsUnder = (
+  evaluation: Evaluation,
+  probes: readonly CellsByBlock[],
+  { sql = textToRerun(evaluation).sql, match }: { readonly sql?: string; readonly match?: Matcher } = {},
+): Shifts => {
+  const follow = follower(evaluation, sql, match);
   const runs = probes.map((cells) => follow({ cells }));
   return (row, column) =>
     runs.map(({ textAt }) => Number(textAt(row, column) ?? Number.NaN) - Number(evaluation.shown[row]![column]));
@@ -28,25 +33,59 @@ const shiftsUnder = (evaluation: Evaluation, probes: readonly CellsByBlock[], ma
 
 /** Fills the suppressed cells with extreme numbers, which moves any value that reads them. */
 export const shiftsByRivals = (evaluation: Evaluation): Shifts =>
-  shiftsUnder(evaluation, withRivals(evaluation.cells, evaluation.statement.aggregates), amongMoreRows);
+  shiftsUnder(evaluation, withRivals(evaluation.cells, evaluation.statement.aggregates), { match: amongMoreRows });
+
+/** The truth of one number may lie so far from it. */
+interface Move {
+  readonly noised: NoisedValue;
+  readonly by: number;
+}
+
+/** The farthest shift to each side. */
+const movesOf = (noised: NoisedValue): Move[] => {
+  const { biasShifts = [] } = noised;
+  const ends = [Math.min(0, ...biasShifts), Math.max(0, ...biasShifts)];
+  return ends.filter((by) => by !== 0).map((by) => ({ noised, by }));
+};
+
+/** A move without a limit only shows a direction, so it goes by the number's own size. */
+const withMoves = (cells: CellsByBlock, moves: readonly Move[]): CellsByBlock =>
+  shifted(cells, (one) => {
+    const { by = 0 } = moves.find(({ noised }) => noised === one) ?? {};
+    if (!Number.isFinite(by)) return Math.sign(by) * (Math.abs(one.value) + 1);
+    return clamp(one.value + by, one.range ?? UNBOUNDED) - one.value;
+  });
 
 /**
- * Finds the sides to which a bias could move a value, each as an infinite shift. Each probe moves
- * one number that may be biased, by its own size.
+ * Finds how far a bias could move a value to each side. A probe of each single move shows its direction. All moves
+ * toward a side are then made together, because a ratio moves further than by their sum.
  */
 export const shiftsByBias = (evaluation: Evaluation): Shifts => {
-  const moves = valuesIn(evaluation.cells).flatMap((noised) =>
-    (noised.openSides ?? []).map((side) => ({ noised, side })),
-  );
+  const { cells } = evaluation;
+  const moves = valuesIn(cells).flatMap(movesOf);
   // Each probe costs a query. If there are too many, assume the worst.
   if (moves.length > SIMULATIONS) return () => BOTH_SIDES;
-  const probes = moves.map(({ noised, side }) => {
-    const moved = exactly(noised.value + Math.sign(side) * (Math.abs(noised.value) + 1));
-    return changed(evaluation.cells, ({ values }) => values?.map((one) => (one === noised ? moved : one)));
+  const { sql, positiveSql = sql } = textToRerun(evaluation);
+  const alone = shiftsUnder(
+    evaluation,
+    moves.map((move) => withMoves(cells, [move])),
+  );
+  // A ratio has no limit where its divisor may pass through zero, and `positiveSql` then gives no value.
+  const together = remembered((indices: string): Shifts => {
+    const chosen = indices.split(',').map((index) => moves[Number(index)]!);
+    return shiftsUnder(evaluation, [withMoves(cells, chosen)], { sql: positiveSql });
   });
-  const shifts = shiftsUnder(evaluation, probes);
-  return (row, column) =>
-    BOTH_SIDES.filter((side) => shifts(row, column).some((by) => Number.isNaN(by) || by * side > 0));
+  return (row, column) => {
+    const shifts = alone(row, column);
+    if (shifts.some(Number.isNaN)) return BOTH_SIDES;
+    const ends = BOTH_SIDES.flatMap((side) => {
+      const toward = [...moves.keys()].filter((i) => shifts[i]! * side > 0);
+      if (toward.length === 0) return [];
+      if (toward.some((i) => !Number.isFinite(moves[i]!.by))) return [side];
+      return [...together(toward.join())(row, column), ...toward.map((i) => shifts[i]!)];
+    });
+    return ends.some(Number.isNaN) ? BOTH_SIDES : ends;
+  };
 };
 
 /** Counts are rounded, so a shift below this share of a value says nothing. */

@@ -24,7 +24,7 @@ test.each<[string, PrintableMeasure, NoisedValue[], Omit<ShownValue, 'text'>]>([
   [
     'with an open side',
     whole,
-    [aValue(9, 1, { openSides: [Infinity] })],
+    [aValue(9, 1, { biasShifts: [Infinity] })],
     { interval: { low: 8, high: Infinity, unbiased: { low: 8, high: 10 } }, mostlyNoise: false },
   ],
   ['with a small bias', whole, [aValue(9, 4, { bias: aBias(1) })], { interval: { low: 5, high: 13 } }],
