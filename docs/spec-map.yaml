@@ -1000,11 +1000,12 @@ J5:
     not, so no price, refusal or dividend tells who or how many matched.
   code:
     - protocol/src/plan/plan.ts#planOfVault
-    - protocol/src/sql/mechanism.ts#replacementFactor
+    - protocol/src/sql/join/sensitivity.ts#noiseFactor
     - enclave-sidecar/src/join/join-sides.ts#joinSides
     - vault/src/store/tasks/attempts.ts#eligibleFor
   test:
     - protocol/src/sql/join/circuit.test.ts
+    - protocol/src/sql/join/sensitivity.test.ts
     - test/privacy/joins/joins.long.test.ts
     - test/privacy/joins/join-probe.long.test.ts
     - protocol/src/rules/joins/joins.test.ts

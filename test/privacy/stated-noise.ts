@@ -18,7 +18,7 @@ import {
   type Plan,
 } from '@scs/protocol/plan';
 import { discreteGaussian, discreteLaplace, fastGaussian, queryScale } from '@scs/protocol/privacy';
-import { noisedVectors, replacementFactor } from '@scs/protocol/sql';
+import { noisedVectors, replacementFactor, type OutputVector } from '@scs/protocol/sql';
 
 interface Mechanism {
   readonly sampler: keyof typeof SAMPLERS;
@@ -26,6 +26,8 @@ interface Mechanism {
   readonly scale: { readonly numerator: bigint; readonly denominator: bigint };
   /** One person moves at most `numbers` numbers by `most` each, or a vector by as long a one. */
   readonly bound: { readonly numbers: bigint; readonly most: bigint };
+  /** Set in a join, for runs that a person can't all move that far at once. Those of one `family` are judged together. */
+  readonly tie?: { readonly family: string; readonly role: 'count' | 'limited' | 'shared' } | undefined;
 }
 export interface NoisedRun extends Mechanism {
   readonly offset: number;
@@ -54,13 +56,22 @@ const mechanismOf = (plan: Plan, { measure, vector }: OutputPart): Mechanism => 
   return { sampler: 'laplace', scale: measureScale(measure, plan), bound: { ...bound, most: measureBound(measure) } };
 };
 
+const tieOf = (vector: OutputVector, all: readonly OutputVector[]): Mechanism['tie'] => {
+  const { statement, kind, index, limitedBy, sharedBound } = vector;
+  if (sharedBound !== undefined) return { family: `${statement} bound ${sharedBound}`, role: 'shared' };
+  if (limitedBy !== undefined) return { family: `${statement} count ${limitedBy}`, role: 'limited' };
+  const limits = kind === 'sum' && all.some((one) => one.statement === statement && one.limitedBy === index);
+  return limits ? { family: `${statement} count ${index}`, role: 'count' } : undefined;
+};
+
 const mechanismsOf = (plan: Plan): readonly Mechanism[] => {
   const sql = reportLayoutOf(plan);
   if (!sql) return outputParts(plan).map((part) => mechanismOf(plan, part));
-  return noisedVectors(sql, rhoOfEpsilon(plan.epsilon)).map((vector) => ({
+  return noisedVectors(sql, rhoOfEpsilon(plan.epsilon)).map((vector, _, all) => ({
     sampler: 'fastGaussian',
     scale: { numerator: vector.variance, denominator: 1n },
     bound: { numbers: BigInt('sides' in sql ? replacementFactor(vector) : 1), most: vector.bound },
+    tie: tieOf(vector, all),
   }));
 };
 

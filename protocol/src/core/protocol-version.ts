@@ -14,7 +14,7 @@ export const INTRODUCED_IN = {
   declaredTypes: 8,
   /** In a group founded with it, a missed review raises penalties for only 90 days (G3). */
   absencesExpire: 9,
-  /** A join's numbers have the range of a report's, and its joiner orders Vaults' names like other texts. */
+  /** A join's numbers have the range of a report's. Its joiner orders Vaults' names like other texts, and ties sums. */
   revisedJoins: 11,
   /** A Vault reports its journal's blinded head at fixed times (B8). */
   journalReports: 11,

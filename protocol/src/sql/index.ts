@@ -63,7 +63,8 @@ export {
   searchesKeys,
   type KeyBits,
 } from './key-search.ts';
-export { CLEAR_SUM_DEVIATIONS, noisedVectors, replacementFactor, suppressCells, unitsOf } from './mechanism.ts';
+export { CLEAR_SUM_DEVIATIONS, noisedVectors, suppressCells, unitsOf } from './mechanism.ts';
+export { isTied, noiseFactor, replacementFactor } from './join/sensitivity.ts';
 export {
   givesFreeText,
   isRealFunction,

@@ -6,7 +6,7 @@
  * fastest. Under a record cap, the count of people above it follows the last statement.
  */
 import { bitCount, isKeyBits } from './key-search.ts';
-import type { Contribution, NormsStatement, SqlPlan, Statement, SumsStatement } from './plan.ts';
+import type { Contribution, NormsStatement, SqlPlan, Statement, Sum, SumsStatement } from './plan.ts';
 
 /** A sealed result with its proof must fit into a ConfigMap. */
 export const MAX_SQL_OUTPUT_VALUES = 8192;
@@ -17,7 +17,7 @@ export interface ReportLayout extends Pick<SqlPlan, 'statements'> {
 }
 
 /** A run of numbers with a bound, a weight and noise of its own. */
-export interface OutputVector {
+export interface OutputVector extends Pick<Sum, 'limitedBy' | 'sharedBound'> {
   /** It is -1 for the count of capped people. */
   readonly statement: number;
   /**
@@ -85,8 +85,8 @@ const vectorsOfSums = (statement: SumsStatement): UnplacedVector[] => {
   const { sums, scaledDown, losses = [], clipped } = statement;
   const cells = cellCount(statement);
   const vectors: UnplacedVector[] = [];
-  for (const [index, { of, length, weight }] of sums.entries())
-    vectors.push({ kind: 'sum', index, size: cells * binCount(of), length, signed: isSigned(of), weight });
+  for (const [index, { of, sharedFactor: _clipping, ...noise }] of sums.entries())
+    vectors.push({ kind: 'sum', index, size: cells * binCount(of), signed: isSigned(of), ...noise });
   for (const [index, { weight }] of scaledDown.entries())
     vectors.push({ kind: 'scaledDown', index, weight, ...PEOPLE_COUNT });
   for (const [index, { sum, weight }] of losses.entries()) {

@@ -10,6 +10,7 @@ import { ceilDivide } from '../privacy/interval-arithmetic.ts';
 import { fastGaussian } from '../privacy/fast-gaussian.ts';
 import { DECIMAL_ONE, parseDecimal } from './constants.ts';
 import type { JoinPlan } from './join/plan.ts';
+import { noiseFactor } from './join/sensitivity.ts';
 import { cellCount, outputVectors, type OutputVector, type ReportLayout } from './layout.ts';
 import { searchesKeys } from './key-search.ts';
 import type { Variance } from '../privacy/gaussian.ts';
@@ -46,27 +47,21 @@ export interface NoisedVector extends OutputVector, Units {
 /** A plan, as far as its noise follows from it. A join must keep its `sides`. */
 export type NoisedPlan = ReportLayout | Pick<JoinPlan, 'statements' | 'sides'>;
 
-/**
- * Returns (sensitivity / bound)^2 for a vector of a join. A subject who leaves one Vault may stay
- * in another, so their vector is replaced rather than removed. The distance between two vectors
- * within the bound L is at most:
- * - 2 L in general, which gives 4;
- * - sqrt(2) L if no entry is negative, which gives 2;
- * - L if they also have only one entry, which gives 1.
- */
-export const replacementFactor = ({ size, signed }: Pick<OutputVector, 'size' | 'signed'>): number =>
-  signed ? 4 : Math.min(size, 2);
-
 export const noisedVectors = (plan: NoisedPlan, microRho: bigint): readonly NoisedVector[] => {
   const vectors = outputVectors(plan);
   const totalWeight = BigInt(vectors.reduce((sum, { weight }) => sum + weight, 0));
+  // A statement's sums come first among its vectors, so they keep their indices.
+  const byStatement = Map.groupBy(vectors, ({ statement }) => statement);
   return vectors.map((vector) => {
     const units = unitsOf(vector.length);
-    const joinFactor = 'sides' in plan ? replacementFactor(vector) : 1;
-    const squaredSensitivity = units.bound ** 2n * BigInt(joinFactor);
+    const [times, over] = 'sides' in plan ? noiseFactor(vector, byStatement.get(vector.statement)!) : [1, 1];
+    const squaredSensitivity = units.bound ** 2n * BigInt(times);
     const weight = vector.kind === 'capped' ? totalWeight : BigInt(vector.weight);
     // This is L^2 / (2 rho), for the share weight / totalWeight of the task's rho.
-    const variance = ceilDivide(squaredSensitivity * MICRO_RHO_PER_RHO * totalWeight, 2n * microRho * weight);
+    const variance = ceilDivide(
+      squaredSensitivity * MICRO_RHO_PER_RHO * totalWeight,
+      2n * microRho * weight * BigInt(over),
+    );
     return { ...vector, ...units, variance };
   });
 };

@@ -221,6 +221,13 @@ export const Sum = z.strictObject({
    * in all of them are scaled by the smallest factor that any one of them needs.
    */
   sharedFactor: z.int().min(0).max(MAX_SUMS).exactOptional(),
+  /**
+   * In a join, the index of a count. Each of a person's clipped entries is cut to their clipped entry in that count, both
+   * as parts of their bounds. This changes no centred value of a person whom the count holds (join/sensitivity.ts).
+   */
+  limitedBy: z.int().min(0).max(MAX_SUMS).exactOptional(),
+  /** In a join, sums of one statement that have the same number here are clipped as one vector, and share their weights. */
+  sharedBound: z.int().min(0).max(MAX_SUMS).exactOptional(),
 });
 export type Sum = z.infer<typeof Sum>;
 

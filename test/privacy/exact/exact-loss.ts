@@ -53,10 +53,25 @@ const isNoiseAsStated = (plan: Plan, vault: string, exact: readonly bigint[]): b
   return known.get(vault)!;
 };
 
+/** A tied run, with what Ann has lost by it, and what it costs to move it by one bound. */
+interface TiedRun {
+  readonly run: NoisedRun;
+  readonly lost: number;
+  readonly ofBound: number;
+}
+
+/** The worst replacement moves a person to another cell or sum, or turns all their limited sums around. */
+const mostOfFamily = (family: readonly TiedRun[]): number => {
+  const count = family.find(({ run }) => run.tie!.role === 'count');
+  const ofBounds = family.map(({ ofBound }) => ofBound);
+  if (!count) return 2 * Math.max(...ofBounds);
+  return Math.max(Number(count.run.bound.numbers) * total(ofBounds), 4 * (total(ofBounds) - count.ofBound));
+};
+
 /**
  * Returns Ann's loss divided by her charge, or a description of a leak. It demands that:
  * 1. the sidecar draws its noise at the stated scales;
- * 2. Ann moves no run of numbers by more than its bound;
+ * 2. Ann moves no run of numbers, and no family of tied runs, by more than its bound;
  * 3. somebody who reached every bound would lose no more than the charge;
  * 4. Ann moves the count of capped people or the other numbers, and never both.
  */
@@ -67,6 +82,8 @@ export const exactLoss = ({ plan, vaults, difference, steps, chargedRho }: Obser
   const ofThreshold = hasThreshold(plan) ? ((steps * Number(thresholdEpsilon(plan))) / 1e6) ** 2 / 2 : 0;
   let lost = ofThreshold;
   let most = ofThreshold;
+  let ifCapped = 0;
+  const tied: TiedRun[] = [];
   for (const [i, run] of ofVaults[0]!.entries()) {
     const changes = difference.slice(run.offset, run.offset + run.length);
     const size = changes.reduce((sum, change) => sum + sizeOf(run, change), 0n);
@@ -74,10 +91,21 @@ export const exactLoss = ({ plan, vaults, difference, steps, chargedRho }: Obser
     if (size > limit) return `one person moves the numbers from ${run.offset} on by more than their bound`;
     const runs = ofVaults.map((all) => all[i]!);
     lost += lossOf(runs, size);
+    if (run.tie) {
+      tied.push({ run, lost: lossOf(runs, size), ofBound: lossOf(runs, limit / run.bound.numbers) });
+      continue;
+    }
     const countsCapped = plan.recordCap && reportOf(plan) && run === ofVaults[0]!.at(-1);
     if (countsCapped && size === limit && difference.slice(0, -1).some(Boolean)) return 'a capped person moves a sum';
-    most = countsCapped ? Math.max(most, lossOf(runs, limit)) : most + lossOf(runs, limit);
+    if (countsCapped) ifCapped = lossOf(runs, limit);
+    else most += lossOf(runs, limit);
   }
+  for (const family of Map.groupBy(tied, ({ run }) => run.tie!.family).values()) {
+    const limit = mostOfFamily(family);
+    if (total(family.map((one) => one.lost)) > limit * (1 + ROUNDING)) return 'one person moves tied numbers too far';
+    most += limit;
+  }
+  most = Math.max(most, ifCapped);
   return most > chargedRho * (1 + ROUNDING)
     ? `rho is up to ${most.toPrecision(6)}, and ${chargedRho} was charged`
     : lost / chargedRho;

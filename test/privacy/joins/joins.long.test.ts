@@ -117,11 +117,37 @@ const losing = ofAnybody({
   sums: [people(1), sum({ fn: 'sum', value: atBoundOrFarAbove }, '10')],
   losses: [{ sum: 1, weight: 40 }],
 });
+const byMember = [{ value: column('member'), cells: [true, false] }];
+const turning = sum({ fn: 'sum', value: plusOrMinus }, '10.3', { weight: 30, limitedBy: 0 });
+const turningAround = ofAnybody({ dimensions: [], sums: [people(10), turning] });
+const movingLimited = ofAnybody({ dimensions: byMember, sums: [people(30), turning] });
+/** The count holds nobody, so only the joiner's limit keeps the sum from turning around. */
+const nobody = sum({ fn: 'people', filter: call('and', column('member'), call('not', column('member'))) }, '1', {
+  weight: 90,
+});
+const limitedByNobody = ofAnybody({ dimensions: [], sums: [people(1), nobody, { ...turning, limitedBy: 1 }] });
+/** The plan claims that nobody is in both counts, and Ann is. */
+const sharing = sum({ fn: 'people' }, '1', { weight: 20, sharedBound: 0 });
+const inBoth = ofAnybody({ dimensions: byMember, sums: [people(1), sharing, sharing] });
+const TIED = [turningAround, movingLimited, limitedByNobody, inBoth];
 const attributing = certifiedPlan(withLosses(attributionPlan(2), 1));
 const QUESTIONS = [moving, counting, averaging, findingBounds, losing, attributing];
 
 test("J5, B7: a loss that turns around takes nearly all of Ann's charge", async () =>
   expect(exactLoss((await audit.observe(losing, ONE, [[0]]))[0]!)).toBeCloseTo(40 / 42, 2));
+
+test("J5, B7: tied sums take all of Ann's charge and no more, and the joiner stays oblivious", async () => {
+  const losses: unknown[] = [];
+  for (const plan of TIED) {
+    const [seen] = await audit.observe(plan, ONE, [[0]]);
+    losses.push(exactLoss(seen!));
+    expect(sampledLeak(seen!)).toBeUndefined();
+    for (const records of Object.values(PEOPLE))
+      expect(leaksIn((await audit.observe(plan, records, REMOVALS)).map(exactLoss))).toEqual([]);
+    expect(await audit.distinctTraces(plan, [ONE])).toHaveLength(1);
+  }
+  expect(losses).toEqual([1, 1, 0, 1].map((loss) => expect.closeTo(loss, 2)));
+});
 
 test.each(Object.keys(PEOPLE))(
   'J5, B7: with %s, Ann loses no more than she pays when she leaves one Vault or all',

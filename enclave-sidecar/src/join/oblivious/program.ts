@@ -19,6 +19,7 @@ import {
   type Gate,
   type NormsStatement,
   type ResolvedJoin,
+  type Sum,
   type SumsStatement,
 } from '@scs/protocol/sql';
 import { joinRowBytes } from '@scs/protocol/task';
@@ -90,6 +91,11 @@ class Steps {
     if (entry.constant !== 0) this.#push('tally', [TOTAL_BYTES * output, entry, factor]);
   }
 
+  /** The product, rounded toward zero. */
+  scale(entry: Value, factor: Value): Value {
+    return entry.constant === 0 ? entry : this.emit('scale', entry, factor);
+  }
+
   squaredLength(entries: readonly Value[]): Value {
     let sum = this.constant(0);
     for (const entry of entries) {
@@ -138,17 +144,50 @@ interface ScaledVector {
   readonly factor: Value;
 }
 
-/** Adds the steps that convert a vector to output units, and find its clipping factor. */
-const scaleVector = (steps: Steps, vector: readonly Value[], decimalBound: string): ScaledVector => {
+/** Adds the steps that convert vectors to output units, and find the factor that clips them as one. */
+const scaleTogether = (steps: Steps, vectors: readonly (readonly Value[])[], decimalBound: string): ScaledVector[] => {
   const units = unitsOf(decimalBound);
   const bound = Number(units.bound);
   const unit = steps.constant(2 ** units.shift);
-  const entries = vector.map((entry) => (entry.constant === 0 ? entry : steps.emit('scale', entry, unit)));
-  const squaredNorm = steps.squaredLength(entries);
+  const inUnits = vectors.map((vector) => vector.map((entry) => steps.scale(entry, unit)));
+  const squaredNorm = steps.squaredLength(inUnits.flat());
   const divisor = steps.emit('max', steps.emit('root', squaredNorm), steps.constant(bound));
   const factorIfClipped = steps.emit('divide', steps.constant(bound * FULL_FACTOR * BELOW_ONE), divisor);
   const exceedsBound = steps.emit('less', steps.constant(bound ** 2), squaredNorm);
-  return { entries, factor: steps.emit('select', exceedsBound, factorIfClipped, steps.constant(FULL_FACTOR)) };
+  const factor = steps.emit('select', exceedsBound, factorIfClipped, steps.constant(FULL_FACTOR));
+  return inUnits.map((entries) => ({ entries, factor }));
+};
+
+/** Scales each sum's vector alone, or with those that share its bound. */
+const scaleSums = (steps: Steps, sums: readonly Sum[], vectors: TallyInput['vectors']): ScaledVector[] => {
+  const scaled: ScaledVector[] = [];
+  for (const group of Map.groupBy(sums.keys(), (sum) => sums[sum]!.sharedBound ?? -1 - sum).values()) {
+    const members = group.map((sum) => vectors[sum]!);
+    for (const [i, vector] of scaleTogether(steps, members, sums[group[0]!]!.length).entries())
+      scaled[group[i]!] = vector;
+  }
+  return scaled;
+};
+
+const fractionOf = (steps: Steps, factor: Value): Value =>
+  steps.emit('multiply', factor, steps.constant(1 / FULL_FACTOR));
+
+interface ClippedSum extends ScaledVector, Pick<Sum, 'length'> {}
+
+/**
+ * Clips a sum, and cuts each entry to that of its clipped count, as `Sum.limitedBy` defines it. The cut comes after all
+ * rounding, and its product has at most 50 bits, so no entry exceeds the limit by a single unit.
+ */
+const limitedEntries = (steps: Steps, sum: ClippedSum, count: ClippedSum): Value[] => {
+  const boundOf = ({ length }: ClippedSum): Value => steps.constant(Number(unitsOf(length).bound));
+  const ofSum = fractionOf(steps, sum.factor);
+  const ofCount = fractionOf(steps, count.factor);
+  return sum.entries.map((entry, i) => {
+    if (entry.constant === 0) return entry;
+    const counted = steps.scale(count.entries[i]!, ofCount);
+    const limit = steps.emit('divide', steps.emit('multiply', counted, boundOf(sum)), boundOf(count));
+    return steps.emit('clamp', steps.scale(entry, ofSum), steps.emit('subtract', steps.constant(0), limit), limit);
+  });
 };
 
 /** The factor of a person's entries in a loss, as `SumsStatement.losses` defines it. It lies from -kept to kept. */
@@ -164,26 +203,34 @@ const centredLossFactor = (steps: Steps, kept: Value): Value => {
 const tallySums = (statement: SumsStatement, { steps, vectors, offsets, person }: TallyInput): void => {
   const { sums, scaledDown, losses = [] } = statement;
   const full = steps.constant(FULL_FACTOR);
-  const scaled = sums.map(({ length }, sum) => scaleVector(steps, vectors[sum]!, length));
+  const scaled = scaleSums(steps, sums, vectors);
   // Vectors that share a factor all take the smallest of theirs.
   const factors = sums.map(({ sharedFactor }, sum) => {
     if (sharedFactor === undefined) return scaled[sum]!.factor;
     const sharing = scaled.filter((_, other) => sums[other]!.sharedFactor === sharedFactor);
     return steps.minimum(sharing.map(({ factor }) => factor));
   });
-  const tallyScaled = (offset: number, { entries }: ScaledVector, factor: Value): void => {
-    const fraction = steps.emit('multiply', factor, steps.constant(1 / FULL_FACTOR));
-    const oncePerPerson = steps.emit('atLastRow', fraction);
+  const tallyScaled = (offset: number, entries: readonly Value[], factor: Value): void => {
+    const oncePerPerson = steps.emit('atLastRow', fractionOf(steps, factor));
     for (const [i, entry] of entries.entries()) steps.tally(offset + i, entry, oncePerPerson);
   };
-  for (const [sum, vector] of scaled.entries()) tallyScaled(offsets[sum]!, vector, factors[sum]!);
+  const clipped = sums.map(({ length }, sum) => ({ entries: scaled[sum]!.entries, factor: factors[sum]!, length }));
+  for (const [i, sum] of clipped.entries()) {
+    const { limitedBy } = sums[i]!;
+    if (limitedBy === undefined) tallyScaled(offsets[i]!, sum.entries, sum.factor);
+    else tallyScaled(offsets[i]!, limitedEntries(steps, sum, clipped[limitedBy]!), full);
+  }
   for (const [i, counter] of scaledDown.entries()) {
     const smallestFactor = steps.minimum(counter.sums.map((sum) => factors[sum]!));
     const isClipped = steps.emit('less', smallestFactor, full);
     steps.tally(offsets[sums.length + i]!, isClipped, person);
   }
   for (const [i, { sum }] of losses.entries())
-    tallyScaled(offsets[sums.length + scaledDown.length + i]!, scaled[sum]!, centredLossFactor(steps, factors[sum]!));
+    tallyScaled(
+      offsets[sums.length + scaledDown.length + i]!,
+      scaled[sum]!.entries,
+      centredLossFactor(steps, factors[sum]!),
+    );
 };
 
 /** Adds the steps that count people in a histogram by the length of their vector. */

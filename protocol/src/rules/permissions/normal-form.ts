@@ -25,7 +25,7 @@ import { RelationReducer, rowsAt, sourceOf, termOfRows } from './normal-relation
 import { ValueReducer, type IsParameter, type Rows } from './normal-values.ts';
 import { byText, sorted, termOf, type Term } from './term.ts';
 
-export interface ReleasedSum extends Pick<Sum, 'of' | 'sharedFactor'> {
+export interface ReleasedSum extends Pick<Sum, 'of' | 'sharedFactor' | 'limitedBy' | 'sharedBound'> {
   readonly term: Term;
   /** The summed value, or its two factors if it is a product. */
   readonly factors: readonly Term[];
@@ -229,12 +229,17 @@ const reduceSums = (statement: Statement, scope: Scope): ReleasedSum[] => {
   // A sum that shares no factor gets a negative number of its own.
   const clippingGroupOf = (index: number): number => sums[index]?.sharedFactor ?? -1 - index;
   const countedGroups = new Set(scaledDown.flatMap((count) => count.sums).map(clippingGroupOf));
-  return sums.map(({ length: bound, sharedFactor, ...sum }, i) => {
+  return sums.map(({ length: bound, sharedFactor, limitedBy, sharedBound, ...sum }, i) => {
     // Under a bound below 1, a count would mark everybody who has a row.
     const isCounted = countedGroups.has(clippingGroupOf(i)) || (sum.of.fn !== 'sum' && Number(bound) < 1);
     const hasLoss = losses.some((loss) => loss.sum === i);
-    const released = { ...reduceSum(sum, isCounted ? [bound] : [], scope), hasLoss };
-    return sharedFactor === undefined ? released : { ...released, sharedFactor };
+    return {
+      ...reduceSum(sum, isCounted ? [bound] : [], scope),
+      hasLoss,
+      ...(sharedFactor !== undefined && { sharedFactor }),
+      ...(limitedBy !== undefined && { limitedBy }),
+      ...(sharedBound !== undefined && { sharedBound }),
+    };
   });
 };
 

@@ -247,6 +247,24 @@ describe('groups', () => {
   });
 });
 
+test.each<[Partial<Sum>, Partial<Sum>, boolean]>([
+  [{ limitedBy: 1 }, { limitedBy: 1 }, true],
+  [{ limitedBy: 1 }, {}, true],
+  [{ limitedBy: 0 }, { limitedBy: 1 }, false],
+  [{}, { limitedBy: 1 }, false],
+  [{ sharedBound: 0 }, { sharedBound: 0 }, true],
+  [{ sharedBound: 1 }, { sharedBound: 0 }, false],
+  [{}, { sharedBound: 0 }, false],
+])('a sum that is approved with %j may be tied by %j: %s', (approved, asked, isAllowed) => {
+  const tied = (tie: Partial<Sum>) =>
+    planOf(
+      [all],
+      [],
+      [sum({ fn: 'people', filter: y }, '1', { sharedBound: 0 }), sum({ fn: 'sum', value: z }, '1', tie)],
+    );
+  expect(allows(tied(approved), tied(asked))).toBe(isAllowed);
+});
+
 describe('people are counted off the grid only above a known bound', () => {
   const table = tablesOf(sqlCatalogue())[0]!;
   const ranged = (name: string, low: number, high: number) => ({

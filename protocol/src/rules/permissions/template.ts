@@ -66,6 +66,16 @@ const classifyComparisons = (outputs: readonly Term[]): { open: Comparison[]; fi
 const sharesFactor = (one: ReleasedSum, other: ReleasedSum): boolean =>
   one.sharedFactor !== undefined && one.sharedFactor === other.sharedFactor;
 
+/** Whether the asked sums are tied only as the approved ones are. A tie shows one sum among the people of another. */
+const allowsTies = ({ sums }: Release, matches: readonly MatchedSum[]): boolean =>
+  matches.every(({ asked: { limitedBy, sharedBound }, approved }) => {
+    const count = limitedBy === undefined ? undefined : matches[limitedBy]?.approved;
+    const sharing = matches.filter(({ asked }) => sharedBound !== undefined && asked.sharedBound === sharedBound);
+    const isApproved = ({ approved: other }: MatchedSum): boolean =>
+      other.sharedBound !== undefined && other.sharedBound === approved.sharedBound;
+    return (!count || sums.indexOf(count) === approved.limitedBy) && sharing.every(isApproved);
+  });
+
 /** Returns the sum's counted bounds that are not on the grid. */
 export const oddBounds = ({ of, counted }: ReleasedSum, { cells }: Release): number[] =>
   counted.filter((bound) => !isWrittenFor(bound, boundOnGrid(bound, of, cells)));
@@ -224,7 +234,7 @@ export class Template {
       unmatched.delete(match);
       matches.push({ asked: sum, approved: match });
     }
-    return this.#allowsSharedClipping(approved, matches);
+    return this.#allowsSharedClipping(approved, matches) && allowsTies(approved, matches);
   }
 
   /**

@@ -18,6 +18,7 @@ import {
   type Checked,
   type Scope,
 } from './expression.ts';
+import { checkTies, isTied } from '../join/sensitivity.ts';
 import { checkGraph } from './graph.ts';
 import { checkJoin } from './join.ts';
 import { checkProduct } from './product.ts';
@@ -136,6 +137,7 @@ const checkSums = ({ sums, scaledDown, losses = [] }: SumsStatement, path: PlanP
     if (losses.findIndex((other) => other.sum === sum) < i)
       throw malformed('a loss is listed twice', [...path, 'losses', i]);
   }
+  checkTies(sums, path);
 };
 
 const checkNorms = ({ histograms }: NormsStatement, path: PlanPath): void => {
@@ -204,6 +206,8 @@ export const checkPlan = (plan: SqlPlan, tables: KnownTables): void => {
   const relations = checkRelations(plan, tables, emptySize([tables].flat()), []);
   for (const [index, statement] of plan.statements.entries()) {
     if ('clipped' in statement && !mayClip) throw malformed('only a join clips events', ['statements', index]);
+    if (statement.kind === 'sums' && statement.sums.some(isTied))
+      throw malformed('only a join ties sums to each other', ['statements', index]);
     checkStatement(statement, relations[statement.input]!, ['statements', index]);
     for (const count of clippedCounts({ statements: [statement] }))
       checkStatement(count, relations[count.input]!, ['statements', index, 'clipped']);

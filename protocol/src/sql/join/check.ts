@@ -39,6 +39,7 @@ import type { ValueType } from '../types.ts';
 import { malformed, PlanError, tooLarge, type PlanPath } from '../problem.ts';
 import { sourcesOf } from '../sources.ts';
 import type { TableColumn } from '../tables.ts';
+import { centringConstants } from './centring.ts';
 import { nodesIn } from './parts.ts';
 import type { JoinerRelation, JoinPlan, ResolvedJoin, SidePlan } from './plan.ts';
 import { MAX_ROW_FIELDS } from './row.ts';
@@ -206,7 +207,9 @@ const checkJoinerRelations = (
 
 /** Refuses the types and functions for which the joiner has no gates. */
 const checkJoinerExpressions = ({ relations, statements }: JoinPlan): void => {
+  const centring = centringConstants(statements);
   for (const [node, path] of nodesIn({ relations, statements })) {
+    if (centring.has(node)) continue;
     if (node.op === 'toDecimal' || isRealFunction(node.op) || ('type' in node && node.type === 'decimal'))
       throw notInJoins(HAS_FRACTIONS, path);
   }

@@ -201,8 +201,12 @@ export const checkCircuitSize = (plan: ResolvedJoin, members: readonly JoinMembe
  */
 const knownWork = /* @__PURE__ */ new RecentCache<number>(256);
 
-const lossEntries = (plan: ResolvedJoin): number =>
-  outputVectors(plan).reduce((sum, { kind, size }) => (kind === 'loss' ? sum + size : sum), 0);
+/** Limiting an entry takes twice the steps of scaling and adding it. */
+const furtherEntries = (plan: ResolvedJoin): number =>
+  outputVectors(plan).reduce((sum, { kind, size, limitedBy }) => {
+    if (kind === 'loss') return sum + size;
+    return limitedBy === undefined ? sum : sum + 2 * size;
+  }, 0);
 
 /**
  * The joiner's steps for each identifier: its gates, and the entries that it scales and adds.
@@ -213,6 +217,9 @@ export const joinWork = (plan: ResolvedJoin, members: readonly JoinMember[]): nu
   const known = knownWork.get(key);
   if (known !== undefined) return known;
   const { gates, statements } = circuitOf(plan, members);
-  const work = statements.reduce((sum, { vectors }) => sum + vectors.flat().length, gates.length + lossEntries(plan));
+  const work = statements.reduce(
+    (sum, { vectors }) => sum + vectors.flat().length,
+    gates.length + furtherEntries(plan),
+  );
   return knownWork.keep(key, work);
 };

@@ -1,7 +1,7 @@
 /**
  * A circuit is a list of gates that runs from top to bottom, the same for every person. Each gate
  * means what its operation means for doubles in IEEE 754. It gives a whole number, except for the code
- * of a Vault's name, which is only compared and selected.
+ * of a Vault's name, which is only compared and selected, and for a centred sum (centring.ts).
  */
 import { tooLarge, type PlanError } from '../problem.ts';
 

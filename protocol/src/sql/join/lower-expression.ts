@@ -2,7 +2,7 @@
  * The joiner's expressions as gates (gates.ts). A circuit has no branches, so it computes every
  * alternative and selects one. `g.apply` combines two gates, and `g.by` a gate and a fixed number.
  */
-import { constantNumber, DAY_MICROS, MAX_DAY, MIN_DAY } from '../constants.ts';
+import { constantNumber, DAY_MICROS, DECIMAL_ONE, MAX_DAY, MIN_DAY } from '../constants.ts';
 import {
   isOfKind,
   isRealFunction,
@@ -60,7 +60,8 @@ const timeOfDay = (g: Gates, time: number): number => g.apply('subtract', time, 
 
 export const constantWires = ({ g, codeOf }: Lowering, type: ValueType, value: Constant): Wires => {
   if (value === null) return { type, number: g.zero, known: g.zero };
-  const number = type === 'text' ? codeOf(String(value)) : Number(constantNumber(type, value));
+  const unit = type === 'decimal' ? Number(DECIMAL_ONE) : 1;
+  const number = type === 'text' ? codeOf(String(value)) : Number(constantNumber(type, value)) / unit;
   return { type, number: saturated(g, type, g.constant(number)), known: g.one };
 };
 

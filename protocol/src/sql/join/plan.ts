@@ -8,8 +8,8 @@
  *
  * No expression can name the identifier. A subject without one adds nothing.
  *
- * The joiner takes every expression but those of decimals. Its integers are doubles: exact up to 2^53,
- * and rounded beyond. Its work is the same for each identifier, so it may group and pair by any expression.
+ * The joiner takes every expression but those of decimals, which only centre a sum. Its integers are doubles: exact up
+ * to 2^53, and rounded beyond. Its work is the same for each identifier, so it may group and pair by any expression.
  */
 import * as z from 'zod';
 import { Expression, name } from '../plan-expressions.ts';
