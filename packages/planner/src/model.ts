@@ -9,7 +9,7 @@
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
 import type { Note } from '@scs/protocol/core';
 import type { VaultChoice } from '@scs/protocol/resources';
-import type { Contribution, Dimension, Table } from '@scs/protocol/sql';
+import type { Contribution, Dimension, Expression, Sum, Table } from '@scs/protocol/sql';
 import type {
   CutEffect,
   PooledEnd,
@@ -20,13 +20,16 @@ import type {
 } from './formats/presentation.ts';
 import type { KeyDependency } from './formats/key-dependencies.ts';
 import type { SqlSource } from './refusal.ts';
-import type { RelationTree } from './algebra/relation.ts';
+import type { PersonRelation, RelationTree } from './algebra/relation.ts';
 import type { SqlType } from './algebra/value.ts';
 import type { PartCentring } from './formats/centred-parts.ts';
 import type { IntegerType } from './postgres/integer-types.ts';
 
+/** In a join, what lets a sum share its sensitivity with others. */
+export type Ties = Readonly<Pick<Sum, 'limitedBy' | 'sharedBound'>>;
+
 /** A sum or count across people, with a value for each cell. Each sum gets its own noise. */
-export interface PrivateSum extends Readonly<Omit<PresentedSum, 'isGuessed'>>, WithLimit {
+export interface PrivateSum extends Readonly<Omit<PresentedSum, 'isGuessed'>>, WithLimit, Ties {
   /** The aggregate that each person contributes, such as sum(spend). */
   readonly of: Contribution;
   readonly unit: string | undefined;
@@ -36,6 +39,8 @@ export interface PrivateSum extends Readonly<Omit<PresentedSum, 'isGuessed'>>, W
   readonly isOverPeriods?: boolean;
   /** Whether it adds up distances from the middle of a range, such as x - 50 for [0, 100]. */
   readonly isCentred?: boolean;
+  /** Set with `isCentred`: the one or two values of its formula, before any split. */
+  readonly centredValues?: readonly Expression[];
   /** Set for centred values: the sum of the values themselves, whose histogram shows their size. */
   readonly uncentred?: Pick<PrivateSum, 'of' | 'label' | 'scale' | 'maxNorm' | 'rowLimit'>;
   /** Set if a plan may add it up as a centred part. `of` and `maxNorm` are without that. */
@@ -66,6 +71,8 @@ export interface Grouping {
   readonly keys: readonly number[];
   /** The first sum counts people, so that cells with too few of them can be suppressed. */
   readonly sums: readonly PrivateSum[];
+  /** Set in a join whose cells have one row of a person at most: its rows and sums before the split. */
+  readonly unsplit?: { readonly relation: PersonRelation; readonly sums: readonly PrivateSum[] };
   /** A byte offset in the text. */
   readonly location: number | undefined;
   /** Set if a join keeps only a limited number of each person's rows. */
@@ -94,6 +101,8 @@ export interface Block {
    * person's contributions to them by the same factor.
    */
   readonly related: (readonly number[])[];
+  /** The measures of each product or quotient that the statement computes from this block alone. */
+  readonly quotients: (readonly Measure[])[];
 }
 
 /** A grouping, with the hashes by which the client finds earlier results for it. */
@@ -121,6 +130,10 @@ export interface OutputColumn {
   readonly measures: readonly MeasureReference[];
   /** Whether it shows a measure or a key unchanged. */
   readonly direct: boolean;
+  /** Whether it only multiplies and divides measures, so that its error in percent follows from theirs. */
+  readonly isQuotient?: boolean;
+  /** Whether it subtracts noised numbers from each other. */
+  readonly isDifference?: boolean;
   readonly unit?: string | undefined;
   /** Set if PostgreSQL is known to give it an integer type. */
   readonly integerType?: IntegerType | undefined;

@@ -97,7 +97,9 @@ const combineParts = (
   // sides of another statement. The hashes of that statement's aggregates must then be computed
   // again.
   const hasSharedSide = join !== undefined && tables.length > join.sides.length;
-  const statements = parts.map(({ statement }) => (hasSharedSide ? withAggregatesOver(over, statement) : statement));
+  const statements = parts.map(({ statement }) =>
+    hasSharedSide ? withCentredIndicators(withAggregatesOver(over, statement)) : statement,
+  );
   const aggregates = distinctAggregates(statements);
   if (aggregates.length > 0) checkAggregates(aggregates, over, knownTables, text);
 

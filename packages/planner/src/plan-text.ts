@@ -18,6 +18,7 @@ import {
   type Relation,
   type SignedPlan,
   type Statement,
+  type Sum,
   type WindowFunction,
 } from '@scs/protocol/sql';
 import { asCodePoints, markQuoted } from './marks.ts';
@@ -168,12 +169,19 @@ export const cellLines = (dimensions: readonly Dimension[]): string[] =>
     return `cells ${expressionText(value)}: ${constantsText(cells.slice(0, MAX_LISTED_CELLS))}${more}`;
   });
 
+const sumLine = ({ of, length, weight, limitedBy, sharedBound }: Sum): string =>
+  [
+    `${aggregateText(of)}, bound ${constantText(length)}, weight ${weight}`,
+    ...(limitedBy === undefined ? [] : [`limited by sum ${limitedBy}`]),
+    ...(sharedBound === undefined ? [] : [`shared bound ${sharedBound}`]),
+  ].join(', ');
+
 const releasedLines = (statement: Statement): string[] => {
   if (statement.kind === 'lengths')
     return statement.histograms.map(({ of, weight }) => `people by the norm of ${aggregateText(of)}, weight ${weight}`);
   const { sums, scaledDown, losses = [], clipped } = statement;
   return [
-    ...sums.map(({ of, length, weight }) => `${aggregateText(of)}, bound ${constantText(length)}, weight ${weight}`),
+    ...sums.map(sumLine),
     ...scaledDown.map((one) => `people scaled down in sums (${one.sums.join(', ')}), weight ${one.weight}`),
     ...losses.map(({ sum, weight }) => `loss by clipping in each cell of sum ${sum}, weight ${weight}`),
     ...(clipped ? [`people in #${clipped.input}, weight ${clipped.weight}`] : []),

@@ -10,7 +10,10 @@ interface Planner {
 }
 
 const ROWS = [
-  { number: 9, changes: ['frugalDefault', 'subqueriesAcrossVaults', 'declaredEvents'] },
+  {
+    number: 9,
+    changes: ['frugalDefault', 'subqueriesAcrossVaults', 'declaredEvents', 'centredJoins', 'pricedQuotients'],
+  },
   { number: 8, changes: [] },
 ] as const satisfies readonly Planner[];
 const PLANNERS: readonly Planner[] = ROWS;

@@ -154,8 +154,11 @@ export const DEFAULT_LIMIT = {
 export const TARGET_ERROR = {
   /** The target where the user names none. Its root mean square is 4 %. */
   byDefault: 0.08,
-  /** A question buys intervals of this half width while they take at most this part of a large Vault's limit. */
-  fine: { error: 0.05, partOfLimit: 0.15 },
+  /**
+   * A question buys intervals of this half width while they take at most this part of a large Vault's limit. A quotient
+   * such as a match rate is read to the point, and 2 % of a rate below one half is less than a point.
+   */
+  fine: { error: 0.05, ofQuotients: 0.02, partOfLimit: 0.15 },
   /** A note comes above so many times the target. In sql-studies, pricing alone errs up to 1.3. */
   missed: 1.4,
   /** A question stops above so many times the default target. */

@@ -15,6 +15,7 @@ import {
   sumsStatement,
   type PlannedStatement,
   type PrivateAggregate,
+  type PrivateSum,
   type Report,
 } from '@scs/client/planner';
 import type { Postgres } from '@scs/client/postgres';
@@ -30,13 +31,19 @@ const EPSILON = 1_000_000n;
 const BOUND_OF_WHOLE_UNITS = 2 ** 24;
 const BOUND_GROWTH = 4;
 
+const untied = ({ limitedBy: _count, sharedBound: _shared, ...sum }: PrivateSum): PrivateSum => sum;
+
+/** A centred sum has fractions, which whole units would cut off. */
+const firstBoundOf = ({ isCentred, maxNorm }: PrivateSum): number =>
+  isCentred ? Math.ceil(maxNorm) : BOUND_OF_WHOLE_UNITS;
+
 /** `bounds` has one for each sum of each aggregate. Each sum counts the people it scales down. */
 const planWith = (report: Report, aggregates: readonly PrivateAggregate[], bounds: readonly number[][]): ReportPlan =>
   assemble(
     overOf(report),
     aggregates.map((aggregate, a) =>
       sumsStatement(
-        { ...aggregate, factors: [] },
+        { ...aggregate, sums: aggregate.sums.map(untied), factors: [] },
         bounds[a]!.map((bound) => ({ length: BigInt(bound).toString(), weight: 1 })),
         aggregate.sums.map((_, s) => ({ sums: [s], weight: 1 })),
       ),
@@ -102,7 +109,7 @@ const partsOf = (report: Report, all: Aggregates, terms: LocalTerms): [Aggregate
 const totalsOf = async (report: Report, aggregates: Aggregates, terms: LocalTerms) => {
   if (aggregates.length === 0) return [];
   if (!report.join) return totalsOfVaults(taskFor(report, aggregates, terms));
-  const first = aggregates.map(({ sums }) => sums.map(() => BOUND_OF_WHOLE_UNITS));
+  const first = aggregates.map(({ sums }) => sums.map(firstBoundOf));
   return totalsOfJoin((bounds) => taskFor(report, aggregates, terms, bounds), first);
 };
 

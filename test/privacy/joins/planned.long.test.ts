@@ -160,6 +160,19 @@ test.each<[string, string, (plan: JoinPlan) => boolean]>([
   ],
   ['a quotient', `SELECT sum(mean) FROM (SELECT avg(spend) AS mean FROM ${ALL} GROUP BY m.email) t`, hasText('divide')],
   [
+    'a centred rate',
+    `SELECT tier, sample_avg(bought) FROM (
+       SELECT m.email, tier, least(count(spend), 1) AS bought FROM ${OWN} LEFT JOIN purchase p ON p.email = m.email GROUP BY 1, 2) t
+     GROUP BY 1`,
+    hasText('limitedBy'),
+  ],
+  [
+    'counts that share a bound',
+    `SELECT email IN (SELECT email FROM purchase), count(*) FILTER (WHERE tier = 'a'), count(*) FILTER (WHERE tier = 'c')
+     FROM member WHERE email IN (SELECT email FROM contact) GROUP BY 1`,
+    hasText('sharedBound'),
+  ],
+  [
     'a search for cells',
     `SELECT n AS search, count(*) FROM (SELECT count(*) AS n FROM ${ALL} GROUP BY m.email) t GROUP BY 1`,
     hasText('greatest'),

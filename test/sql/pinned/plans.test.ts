@@ -11,7 +11,7 @@ import { CATALOGUES, digestsUnder, pinnedFor, presentationDigest, readPins } fro
 /** If a presentation changes, add a planner and a line. Never change the line of a released planner. */
 const PRESENTATIONS: Readonly<Record<number, string>> = {
   8: 'c8e82f2819b150b9',
-  9: 'edb06b7b5db6f1a8',
+  9: '00a73cadc0b94d05',
 };
 
 const pins = readPins();

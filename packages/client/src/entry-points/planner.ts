@@ -38,6 +38,7 @@ export {
   type PlannedAudience,
   type PlannedStatement,
   type PrivateAggregate,
+  type PrivateSum,
   type RefusalCode,
   type Report,
   type SqlSource,

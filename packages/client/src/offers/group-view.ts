@@ -1,7 +1,16 @@
 /** Reads from a group what the quotes of reports, fits and audiences all need. */
 import { INTRODUCED_IN, noteOf, type Note, type ProtocolFeature } from '@scs/protocol/core';
 import { affiliationInGenesis } from '@scs/protocol/governance';
-import { distinctAggregates, unrevisedFaults, type Report } from '@scs/planner';
+import { isTied } from '@scs/protocol/sql';
+import {
+  choosePlan,
+  distinctAggregates,
+  formsOf,
+  unrevisedFaults,
+  withCentredParts,
+  type PrivateAggregate,
+  type Report,
+} from '@scs/planner';
 import { ScsError } from '../errors.ts';
 import { askCluster, isOffline } from '../genesis/optional-cluster.ts';
 import { groupHas } from '../governance/policy.ts';
@@ -60,15 +69,29 @@ export const readOffers = async (
   return { ...context, catalogue, termsNotes: thresholdNotes(terms.minimum, context) };
 };
 
-/** Refuses a join before anything is paid, if the group's joiner would answer it wrongly. */
-export const checkJoiner = async ({ join, statements }: Report, has: GroupView['has']): Promise<void> => {
+const joinedAggregates = ({ join, statements }: Report): PrivateAggregate[] => {
   const asked = statements.flatMap((one) => [one, ...(one.preliminary ?? []).map(({ statement }) => statement)]);
-  const [fault] = join ? distinctAggregates(asked).flatMap(unrevisedFaults) : [];
+  return join ? distinctAggregates(asked) : [];
+};
+
+const tiesSums = (report: Report): boolean =>
+  joinedAggregates(report).some((aggregate) => withCentredParts(aggregate).sums.some(isTied));
+
+/** The newest form whose sums the group's joiner can take. */
+export const runnableForm = (report: Report, has: GroupView['has']): Promise<Report> =>
+  choosePlan(formsOf(report), { fits: async (form) => !tiesSums(form) || has('revisedJoins') });
+
+const JOINER_FAULTS = {
+  tiedSums: ["can't centre these sums", "compute each person's value in a subquery with GROUP BY"],
+  vaultOrder: ["orders Vaults' names wrongly here", 'name the Vaults of each table with vaults => in FROM'],
+  others: ['cuts numbers as large as these', 'subtract dates in place of timestamps, or count in larger units'],
+};
+
+/** Refuses a join before anything is paid, if the group's joiner would answer it wrongly or not at all. */
+export const checkJoiner = async (report: Report, has: GroupView['has']): Promise<void> => {
+  const [fault = tiesSums(report) && 'tiedSums'] = joinedAggregates(report).flatMap(unrevisedFaults);
   if (!fault || (await has('revisedJoins'))) return;
-  const [cause, advice] =
-    fault === 'vaultOrder'
-      ? ["orders Vaults' names wrongly here", 'name the Vaults of each table with vaults => in FROM']
-      : ['cuts numbers as large as these', 'subtract dates in place of timestamps, or count in larger units'];
+  const [cause, advice] = JOINER_FAULTS[fault === 'vaultOrder' || fault === 'tiedSums' ? fault : 'others'];
   const message = `Below protocol version ${INTRODUCED_IN.revisedJoins}, a join across Vaults ${cause}. Ask the masters to vote for that version. Until then, ${advice}.`;
   throw new ScsError('SqlUnsupported', message);
 };
@@ -80,7 +103,7 @@ export const readReportContext = async (
   view: GroupView,
 ): Promise<QuoteContext> => {
   const offers = await readOffers(report, termsOf(request, undefined, report), view);
-  const form = await approvedForm(report, offers, view);
+  const form = await approvedForm(await runnableForm(report, view.has), offers, view);
   if (view.kube) await checkJoiner(form, view.has);
   const ruled = await withOwnRules(offers, form, view);
   const setting = { ...ruled.setting, approvesLosses: await approvesLosses(form, offers, view) };

@@ -40,6 +40,7 @@ import {
   withKeysOf,
   withNewestMethod,
   type PlannedFit,
+  type Placement,
   type Report,
   type SqlSource,
 } from '@scs/planner';
@@ -54,7 +55,7 @@ import { costOf, specOf, specTermsOf, type QuoteContext } from '../sql/asking/qu
 import { findBounds } from '../sql/asking/ask.ts';
 import { faintSums, plannedRequests, requestFor } from '../sql/asking/tasks.ts';
 import { guessedWarning } from '../sql/output/notes.ts';
-import { mayBeJoin, placedReport, placementOf } from '../sql/asking/placed-report.ts';
+import { mayBeJoin, placedReport, placementAmong, placementOf } from '../sql/asking/placed-report.ts';
 import { needsEarlierTasks, type Preparation } from '../sql/asking/preparation.ts';
 import { accuracyRefusal } from '../sql/asking/budget/accuracy-refusal.ts';
 import { presentationOf } from '../sql/asking/present.ts';
@@ -406,9 +407,9 @@ const planManifestReport = async (planning: Planning, source: SqlSource): Promis
     throw invalid(`${file}: SQL of class compute selects an audience. Add spec.audience: { expiresSeconds: 604800 }.`);
   const planned = planReport({ ...source, lookalike: manifest.lookalike }, rules.catalogue, postgres, today);
   const mayMove = mayBeJoin(planned) && manifest.spec.sqlPlan === undefined;
-  const placement = mayMove
-    ? await inGroup(planning, ({ kube }) => placementOf(planned, kube, rules.policy))
-    : undefined;
+  const placementIn = async ({ kube }: GroupView): Promise<Placement | undefined> =>
+    kube ? placementOf(planned, kube, rules.policy) : placementAmong(planned, manifest.spec.join?.vaults);
+  const placement = mayMove ? await inGroup(planning, placementIn) : undefined;
   const report = await placedReport(planned, placement, rules.catalogue);
   const spec = withSignedText(manifest, report);
   if (!report.table) throw invalid(`spec.sql of ${file} reads no table. See kubectl symphony tables.`);

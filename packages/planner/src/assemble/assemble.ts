@@ -278,7 +278,7 @@ const planOf = (plan: ReportPlan, statement: Statement): ReportPlan => {
 /** A plan that holds only what a statement asks, without its bounds, budgets and centring. */
 export const statementPlan = (plan: ReportPlan, statement: Statement): ReportPlan => {
   if (statement.kind !== 'sums') return planOf(plan, statement);
-  const sums = statement.sums.map((sum) => ({
+  const sums = statement.sums.map(({ limitedBy: _count, sharedBound: _shared, ...sum }) => ({
     ...sum,
     of: asDeclared(withoutWeights(uncentredPart(sum.of, statement.sums), statement.dimensions).of),
     length: '1',

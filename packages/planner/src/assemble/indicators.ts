@@ -6,6 +6,7 @@ import { isPerPerson, type PersonRelation } from '../algebra/relation.ts';
 import { and, isNotNull, keyOf, TRUE } from '../algebra/value.ts';
 import { asUnique } from '../algebra/window.ts';
 import type { Measure, OutputColumn, PlannedStatement, PrivateAggregate, PrivateSum } from '../model.ts';
+import { withSharedBounds } from './shared-bounds.ts';
 import { isMeasured, sizedAs } from './sums-statements.ts';
 import { indicatorOf, type Indicator } from '../algebra/indicator.ts';
 
@@ -22,8 +23,8 @@ interface IndicatorSum extends Indicator {
 }
 
 /** Whether the whole surely counts each person of the part. */
-const contains = (whole: IndicatorSum, part: IndicatorSum, { sums }: PrivateAggregate, facts: Facts): boolean => {
-  const { of } = sums[part.index]!;
+const contains = (whole: IndicatorSum, part: IndicatorSum, aggregate: PrivateAggregate, facts: Facts): boolean => {
+  const { of } = (aggregate.unsplit ?? aggregate).sums[part.index]!;
   const known = and(part.condition, of.fn === 'sum' ? isNotNull(of.value) : TRUE);
   const keys = new Set(conjunctsOf(known).map(keyOf));
   const ofPart = assuming(facts, known);
@@ -88,12 +89,10 @@ const crowdedParts = (
 };
 
 const sumsWithParts = (aggregate: PrivateAggregate, columns: readonly OutputColumn[]): readonly PrivateSum[] => {
-  const { sums, factors, isJoined } = aggregate;
-  // A join across Vaults would pay for the negative entries with as much noise as centring saves.
-  if (isJoined) return sums;
-  const relation = aggregate.relation as PersonRelation;
-  if (!isPerPerson(asUnique(relation))) return sums;
-  const indicators = sums.flatMap((sum, index) => {
+  const { sums, factors, isJoined, unsplit } = aggregate;
+  const relation = unsplit?.relation ?? (aggregate.relation as PersonRelation);
+  if (isJoined ? !unsplit : !isPerPerson(asUnique(relation))) return sums;
+  const indicators = (unsplit ?? aggregate).sums.flatMap((sum, index) => {
     const indicator = indicatorOf(sizedAs(sum).of, relation.facts);
     return indicator && factors[index] === undefined ? { ...indicator, index } : [];
   });
@@ -109,8 +108,10 @@ const sumsWithParts = (aggregate: PrivateAggregate, columns: readonly OutputColu
   });
 };
 
-/** Marks the statement's parts. Its hashes stay, so stored answers serve it, centred or not. */
+/** Marks the statement's parts and shared bounds. Its hashes stay, so stored answers serve it, centred or not. */
 export const withCentredIndicators = (statement: PlannedStatement): PlannedStatement => ({
   ...statement,
-  aggregates: statement.aggregates.map((one) => ({ ...one, sums: sumsWithParts(one, statement.columns) })),
+  aggregates: statement.aggregates.map((one) =>
+    withSharedBounds({ ...one, sums: sumsWithParts(one, statement.columns) }),
+  ),
 });

@@ -18,11 +18,14 @@ import { nextToAsk, type PrivateAggregate, type Report } from '../model.ts';
 import { partBehind } from '../report-parts.ts';
 import { partIn } from '../formats/centred-parts.ts';
 
-/** Hashes ignore centring, but around another whole a part would be another number. */
+/** Hashes ignore centring and ties, but with another whole or tie a sum would be another number. */
 const isCentredAs = ({ sums }: SumsStatement, aggregate: PrivateAggregate): boolean =>
-  sums.every(({ of }, i) => {
+  sums.every(({ of, limitedBy, sharedBound }, i) => {
     const part = partIn(of, sums);
-    const { centring } = aggregate.sums[i]!;
+    const planned = aggregate.sums[i]!;
+    const { centring } = planned;
+    const count = part && aggregate.isJoined ? part.whole : planned.limitedBy;
+    if (limitedBy !== count || sharedBound !== planned.sharedBound) return false;
     return !part || (part.whole === centring?.whole && part.middle === centring.middle);
   });
 

@@ -62,10 +62,12 @@ export const sumsStatement = (
   clippedWeight = 1,
   losses: readonly { sum: number; weight: number }[] = [],
 ): DraftStatement => {
-  const planned = sums.map(({ of }, i) => ({
+  const planned = sums.map(({ of, limitedBy, sharedBound }, i) => ({
     of,
     ...parameters[i]!,
     ...(factors[i] !== undefined && { sharedFactor: factors[i] }),
+    ...(limitedBy !== undefined && { limitedBy }),
+    ...(sharedBound !== undefined && { sharedBound }),
   }));
   return {
     relation,
@@ -85,8 +87,12 @@ export const sumsStatement = (
 
 /** The aggregate with its parts as a plan adds them up. */
 export const withCentredParts = (aggregate: PrivateAggregate): PrivateAggregate => {
-  const { sums } = aggregate;
-  const centred = sums.map((sum) => (sum.centring ? { ...sum, of: centredPart(sum.of, sum.centring, sums) } : sum));
+  const { sums, isJoined } = aggregate;
+  const centred = sums.map((sum) => {
+    const { of, centring } = sum;
+    if (!centring) return sum;
+    return { ...sum, of: centredPart(of, centring, sums), ...(isJoined && { limitedBy: centring.whole }) };
+  });
   return { ...aggregate, sums: centred };
 };
 

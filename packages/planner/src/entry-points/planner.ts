@@ -50,6 +50,7 @@ export {
   isOfPlainSums,
   nextToAsk,
   preliminariesOf,
+  type Measure,
   type OutputColumn,
   type PlannedStatement,
   type PreliminaryQuestion,

@@ -26,7 +26,8 @@ import {
 import { sideDimension } from './side-texts.ts';
 import { MAX_FOUND_KEYS } from '../formats/found-keys.ts';
 import { Measures } from './statistics-to-sums.ts';
-import type { Block, Grouping } from '../model.ts';
+import { isPlainJoin } from './private-sums.ts';
+import type { Block, Grouping, PrivateSum } from '../model.ts';
 import { Refusal } from '../refusal.ts';
 import { fingerprint, type PublicQuery, type Scope } from '../bind/scope.ts';
 import { describedCuts } from '../algebra/cuts.ts';
@@ -50,7 +51,7 @@ const checkLongTexts = ({ dimensions, sums, location }: Grouping, { relation, co
 const groupingOf = (
   keys: readonly number[],
   allDimensions: readonly Dimension[],
-  { sums }: Measures,
+  measures: Measures,
   scope: Scope,
   at: object,
 ): Grouping => {
@@ -67,9 +68,13 @@ const groupingOf = (
     const message = `GROUP BY gives ${product} = ${cells} cells, and a Task returns ${MAX_SQL_OUTPUT_VALUES} numbers. List the values that you need in WHERE, or group more coarsely.`;
     throw new Refusal('SqlTooManyCells', message, at);
   }
-  // A person adds at most 1 to each cell, so their L2 norm is at most the root of the cell count.
-  const bounded = sums.map((sum) =>
-    sum.of.fn === 'people' ? { ...sum, maxNorm: Math.min(sum.maxNorm, Math.sqrt(cells)) } : sum,
+  const isJoin = scope.context.report.matching !== undefined;
+  const hasSingleRows = isJoin && !isPlainJoin(scope) && measures.isOncePerGroup(dimensions.map(({ value }) => value));
+  const addsOneAtMost = ({ of, rowLimit = Infinity }: PrivateSum): boolean =>
+    of.fn === 'people' || (hasSingleRows && (of.fn === 'count' || rowLimit <= 1));
+  // With at most 1 in each cell, a person's L2 norm is at most the root of the cell count.
+  const bounded = measures.sums.map((sum) =>
+    addsOneAtMost(sum) ? { ...sum, maxNorm: Math.min(sum.maxNorm, Math.sqrt(cells)) } : sum,
   );
   const grouping = {
     relation: scope.relation,
@@ -80,7 +85,8 @@ const groupingOf = (
   };
   checkLongTexts(grouping, scope);
   checkMatchesFit(scope.relation);
-  if (scope.context.report.matching) return splitFederatedJoin(grouping, scope.relation);
+  const unsplit = hasSingleRows && { unsplit: { relation: scope.relation, sums: grouping.sums } };
+  if (isJoin) return { ...splitFederatedJoin(grouping, scope.relation), ...unsplit };
   // A join may limit a row's matches. `clipped` then counts the people who exceed the limit.
   const overflows = overflowsIn(scope.relation);
   if (overflows.length === 0) return grouping;
@@ -166,13 +172,16 @@ const withSearched = (grouping: Grouping, searchedKeys: readonly number[]): Grou
   return { ...grouping, searched: grouping.keys.flatMap((key, i) => (searchedKeys.includes(key) ? [i] : [])) };
 };
 
-const blockOf = (groupings: readonly Grouping[], keyCount: number, { measures }: Measures): Block => ({
+const blockOf = (groupings: readonly Grouping[], keyCount: number, { measures, sums: all }: Measures): Block => ({
   groupings,
   keyCount,
   measures,
   // Clipping scales a person's part in all sums of one measure alike. A sample's mean is exempt:
-  // each person still counts once, and only a value above the bound is cut to it.
-  related: measures.filter(({ statistic }) => statistic.kind !== 'sampleMean').map(({ sums }) => sums),
+  // each person still counts once, and only a value above the bound is cut to it, unless that bound is its count's.
+  related: measures
+    .filter(({ statistic, sums }) => statistic.kind !== 'sampleMean' || all[sums[1]!]!.perRow?.count === sums[0])
+    .map(({ sums }) => sums),
+  quotients: [],
 });
 
 export const planBlock = (select: SelectStmt, scope: Scope, aggregation: Aggregation): PublicQuery => {

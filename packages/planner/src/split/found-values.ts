@@ -122,6 +122,7 @@ export const countsIn = (dimensions: readonly Dimension[], expression: Expressio
   keyCount: dimensions.length,
   measures: [{ statistic: { kind: 'count' }, sums: [0], type: 'bigint', unit: 'people', whole: true }],
   related: [],
+  quotients: [],
 });
 
 const calendarSieve = ({ expression, set, number, isJoined }: Axis): Sieve | undefined => {

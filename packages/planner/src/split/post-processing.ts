@@ -18,6 +18,7 @@ import {
   rewrite,
   targetsOf,
 } from '../postgres/syntax-tree.ts';
+import { isDifference, isQuotient } from './quotients.ts';
 import type { MeasureReference, OutputColumn } from '../model.ts';
 import { aggregateCalls } from '../lower/per-person-aggregates.ts';
 import { Refusal } from '../refusal.ts';
@@ -25,6 +26,7 @@ import type { Context, PublicQuery, PublicSource, Query } from '../bind/scope.ts
 import { notAlongLink, withoutPeople } from '../bind/links.ts';
 import { planSource } from '../bind/sources.ts';
 import { commonInteger, integerTypeOf, type IntegerType } from '../postgres/integer-types.ts';
+import { plansWith } from '../version.ts';
 import { INTEGER_DIVISION } from '../lower/integer-division.ts';
 
 export const requirePublic = (query: Query, at: object | undefined): PublicQuery => {
@@ -144,10 +146,16 @@ class NoiseTracer {
     const measures = this.#measuresOfComputed(node);
     const keys = findOwn('ColumnRef', node).map((reference) => findColumn(reference, this.#sources).key);
     const key = measures.length === 0 && keys.length === 1 ? keys[0] : undefined;
+    const noise = {
+      isIn: (part: Node) => this.measuresIn(part).length > 0,
+      columnOf: (reference: ColumnRef) => findColumn(reference, this.#sources),
+    };
     return {
       name,
       measures,
       direct: false,
+      isQuotient: isQuotient(node, noise),
+      isDifference: isDifference(node, noise),
       unit: unitOf(node, this.#sources),
       integerType: this.integerTypeOf(node),
       key,
@@ -195,6 +203,13 @@ const columnsOfTargets = (
 const relateRatio = (references: readonly MeasureReference[]): void => {
   for (const [block, own] of Map.groupBy(distinct(references), (one) => one.block))
     if (own.length > 1) block.related.push(own.flatMap(({ measure }) => measure.sums));
+};
+
+/** Records a column that is a quotient of one block's measures, so that the target error holds for it too. */
+const noteQuotient = ({ isQuotient: isOfFactors, measures }: OutputColumn): void => {
+  const block = measures[0]?.block;
+  if (isOfFactors && measures.length > 1 && measures.every((one) => one.block === block))
+    block!.quotients.push(measures.map(({ measure }) => measure));
 };
 
 /** A fake text location. It marks the nodes that `nullIfZero` adds, so they can be found again. */
@@ -257,6 +272,7 @@ export const finishPublic = (
 ): PublicQuery => {
   const tracer = new NoiseTracer(select, [...fromSources, ...context.outer], context);
   const columns = [...columnsOfValues(select, tracer), ...columnsOfTargets(select, fromSources, tracer)];
+  if (plansWith(context, 'pricedQuotients')) for (const column of columns) noteQuotient(column);
   context.selection.measures.push(...tracer.measuresChoosingRows());
   // The arms of a set operation are planned already.
   const { withClause: _, larg, rarg, ...clauses } = select;

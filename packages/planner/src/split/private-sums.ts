@@ -2,8 +2,6 @@
  * Collects the sums of one SELECT that get noise. Each has a `maxNorm`, the most that one person is known to
  * contribute. A value with a declared range may be centred to lower that bound: x in [0, 100] is added up as x - 50
  * (docs/design/intervals.md, "Declared ranges").
- *
- * `context.report.matching` is set in a join across Vaults, where no sum is centred.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { FuncCall, Node } from 'libpg-query';
@@ -18,12 +16,29 @@ import type { Scope } from '../bind/scope.ts';
 import type { ValueSet } from '../algebra/value-set.ts';
 import { and, call, filterField, isNotNull, isTrue, TRUE, type Value } from '../algebra/value.ts';
 import { indicatorOf } from '../algebra/indicator.ts';
+import { plansWith } from '../version.ts';
+import { hasOneJoinedRow } from './federated/single-rows.ts';
 
 /** An expression as a label shows it, with its subqueries left out. No expression gives `*`. */
 export const labelText = (node: Node | undefined, { context }: Scope): string => {
   const named = rewrite(node, (part) => ('SubLink' in part ? columnNode('subquery') : undefined));
   return named ? context.postgres.deparse(named) : '*';
 };
+
+/** Whether this is a join of planner 8, which centres nothing and uses no range for a bound. */
+export const isPlainJoin = ({ context }: Scope): boolean =>
+  context.report.matching !== undefined && !plansWith(context, 'centredJoins');
+
+const hasOneRow = (scope: Scope): boolean => {
+  const { relation, context } = scope;
+  const { matching } = context.report;
+  return matching && !isPlainJoin(scope)
+    ? hasOneJoinedRow(relation, context, matching)
+    : isPerPerson(asUnique(relation));
+};
+
+/** Whether the values are only 0 and 1, so that their mean is a share. */
+export const isShare = ({ type, low, high }: ValueSet): boolean => type === 'integer' && low >= 0 && high <= 1;
 
 /** The value that each row adds to a sum. */
 interface Summand {
@@ -54,15 +69,13 @@ const summandOf = (first: Factor, second: Factor | undefined): Summand => {
 /** Each method that adds a sum returns its index in `list`. */
 export class PrivateSums {
   readonly list: PrivateSum[] = [];
+  /** Whether a person has one row at most. */
+  readonly isPerPerson: boolean;
   readonly #scope: Scope;
 
   constructor(scope: Scope) {
     this.#scope = scope;
-  }
-
-  /** Whether a person has one row at most. */
-  get isPerPerson(): boolean {
-    return isPerPerson(asUnique(this.#scope.relation));
+    this.isPerPerson = hasOneRow(scope);
   }
 
   /** The name of a sum for users, with the call's FILTER. */
@@ -86,8 +99,8 @@ export class PrivateSums {
 
   /** Finds a sum that counts the same people in other words. Returns -1 if there is none. */
   #sameIndicator(of: Contribution): number {
-    const { relation, context } = this.#scope;
-    if (context.report.matching || !this.isPerPerson) return -1;
+    const { relation } = this.#scope;
+    if (isPlainJoin(this.#scope) || !this.isPerPerson) return -1;
     const wanted = indicatorOf(of, relation.facts);
     return wanted ? this.list.findIndex((sum) => isDeepStrictEqual(indicatorOf(sum.of, relation.facts), wanted)) : -1;
   }
@@ -116,13 +129,14 @@ export class PrivateSums {
     const { value, text, reach } = summandOf(first, second);
     const label = this.label('sum', text, functionCall);
     const { of, ...size } = this.#total(value, filter, second !== undefined);
-    const hasWideRange = this.#hasWideRange(first.value, filter);
+    const hasWideRange = this.hasWideRange(first.value, filter);
     const index = this.add(of, { label, unit: value.unit, ...size, hasWideRange });
     // A shared sum has a wide range only if it has one in each of its uses.
     if (!hasWideRange) this.update(index, { hasWideRange });
     if (reach === undefined) return index;
 
-    this.update(index, { maxNorm: reach, isCentred: true });
+    const centredValues = [...new Set([first, second ?? first])].map((factor) => factor.value.expression);
+    this.update(index, { maxNorm: reach, isCentred: true, centredValues });
     if (!second) {
       const uncentred = { ...this.#total(first.value, filter), label: this.label('sum', first.text, functionCall) };
       this.update(index, { uncentred });
@@ -131,9 +145,9 @@ export class PrivateSums {
   }
 
   /** Whether most values may lie so far below the range's end that a smaller bound may pay off. */
-  #hasWideRange(value: Value, filter: Expression): boolean {
-    const { relation, context } = this.#scope;
-    return !context.report.matching && isWideRange(value.expression, this.valuesWhere(value, filter), relation);
+  hasWideRange(value: Value, filter: Expression): boolean {
+    const { relation } = this.#scope;
+    return !isPlainJoin(this.#scope) && isWideRange(value.expression, this.valuesWhere(value, filter), relation);
   }
 
   /** Describes the sum of a value, with the bounds that its range gives. */
@@ -153,15 +167,12 @@ export class PrivateSums {
     };
   }
 
-  /**
-   * The ranges of the values, if their sums are centred. A join would pay for the negative entries
-   * with as much noise as centring saves.
-   */
+  /** The ranges of the values, if their sums are centred. */
   rangesOf(values: readonly Value[], filter: Expression): Pick<Measure, 'ranges'> {
-    const { relation, context } = this.#scope;
+    const { relation } = this.#scope;
     const sets = values.map((value) => this.valuesWhere(value, filter));
     const isCentred =
-      this.isPerPerson && !context.report.matching && sets.every((set) => isDeclaredRange(set, relation));
+      this.isPerPerson && !isPlainJoin(this.#scope) && sets.every((set) => isDeclaredRange(set, relation));
     return isCentred ? { ranges: sets.map(({ low, high }) => ({ low, high })) } : {};
   }
 
@@ -172,13 +183,16 @@ export class PrivateSums {
    */
   boundByRows({ statistic, sums }: Measure): void {
     const { relation, context } = this.#scope;
-    if (this.isPerPerson || context.report.matching || statistic.kind === 'sampleMean') return;
+    if (this.isPerPerson || isPlainJoin(this.#scope)) return;
     const [count = 0, ...others] = sums;
     const moments = others.map((index) => {
       const { value, filter = TRUE } = this.list[index]!.of as Extract<Contribution, { fn: 'sum' }>;
       return { index, set: this.valuesWhere({ expression: value }, filter) };
     });
-    if (!moments.every(({ set }) => isDeclaredRange(set, relation))) return;
+    // A histogram costs a join twice the noise, and could only find what a share's count has found already.
+    const areShares = context.report.matching && moments.every(({ set }) => isShare(set) && set.high === 1);
+    const areDeclared = statistic.kind !== 'sampleMean' && moments.every(({ set }) => isDeclaredRange(set, relation));
+    if (!areShares && !areDeclared) return;
     // A sum that an earlier measure has tied keeps its `perRow`.
     for (const { index, set } of moments)
       this.list[index] = { perRow: { count, most: Math.max(-set.low, set.high) }, ...this.list[index]! };

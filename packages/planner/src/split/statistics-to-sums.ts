@@ -45,7 +45,7 @@ import {
   type Value,
 } from '../algebra/value.ts';
 import { inDays } from '../lower/timestamps.ts';
-import { labelText, PrivateSums } from './private-sums.ts';
+import { isShare, labelText, PrivateSums } from './private-sums.ts';
 import { meetsFault } from '../known-faults.ts';
 
 const SPREADS: Readonly<Record<string, Statistic>> = {
@@ -77,9 +77,6 @@ const ALTERNATIVES: readonly (readonly [RegExp, string])[] = [
   [/_agg$|^any_value$/, 'would show rows. GROUP BY the column in a subquery, and aggregate its result'],
 ];
 
-/** Whether the values are only 0 and 1, so that their mean is a share. */
-const isShare = ({ type, low, high }: ValueSet): boolean => type === 'integer' && low >= 0 && high <= 1;
-
 /** A mean or a percentile lies among its values, and a sum has their sign. */
 const possibleValues = (name: string, { low, high }: ValueSet): Pick<Measure, 'possible'> => {
   if (!(low <= high)) return {};
@@ -91,7 +88,7 @@ const possibleValues = (name: string, { low, high }: ValueSet): Pick<Measure, 'p
 };
 
 /** Throws Refusal unless the call has a noised form, and the arguments and rows that this needs. */
-const checkCall = (functionCall: FuncCall, { relation }: Scope, keys: readonly Expression[]): void => {
+const checkCall = (functionCall: FuncCall, isOncePerGroup: boolean): void => {
   const name = functionName(functionCall);
   if (!['count', 'sum', 'avg', ...OF_SAMPLES].includes(name) && !SPREADS[name] && !OF_TWO[name]) {
     const why =
@@ -103,7 +100,7 @@ const checkCall = (functionCall: FuncCall, { relation }: Scope, keys: readonly E
     const takes = OF_TWO[name] ? 'two arguments' : 'one argument';
     throw new Refusal('SqlInvalid', `${name}() takes ${takes}.`, functionCall);
   }
-  if (OF_SAMPLES.includes(name) && !isPerPerson(relation, keys)) {
+  if (OF_SAMPLES.includes(name) && !isOncePerGroup) {
     const message = msg`People are the units of a sample, so ${name}() takes one row of each in a group. Compute each person's value in a subquery with GROUP BY ${SUBJECT}.`;
     throw new Refusal('SqlUnsupported', message, functionCall);
   }
@@ -133,9 +130,17 @@ export class Measures {
     return this.#sums.list;
   }
 
+  /** Whether a person has one row at most for each value of these keys. */
+  isOncePerGroup(keys: readonly Expression[]): boolean {
+    const { relation, context } = this.#scope;
+    return isPerPerson(relation, keys) || (context.report.matching !== undefined && this.#sums.isPerPerson);
+  }
+
   /** Adds the call's measure and its sums, unless equal ones exist. Returns the measure's index. */
   add(functionCall: FuncCall): number {
     const measure = this.#measure(functionCall);
+    if (measure.ranges && this.#scope.context.report.matching)
+      for (const index of measure.sums.slice(1)) this.#sums.update(index, { limitedBy: measure.sums[0]! });
     // If each row lies in a declared range, a limit on rows bounds the other sums too.
     this.#sums.boundByRows(measure);
     // This records the call's place in the text, to which a later refusal of a sum points.
@@ -147,7 +152,7 @@ export class Measures {
   #measure(functionCall: FuncCall): Measure {
     const name = functionName(functionCall);
     if (name.startsWith('percentile_')) return this.#percentile(functionCall);
-    checkCall(functionCall, this.#scope, this.#keys);
+    checkCall(functionCall, this.isOncePerGroup(this.#keys));
     const argument = functionCall.args?.[0];
     if (name === 'sample_median') return this.#quantile(functionCall, argument, { fraction: 0.5, sample: true });
     if (OF_TWO[name]) return this.#ofTwo(functionCall, OF_TWO[name]);
@@ -156,8 +161,10 @@ export class Measures {
 
     const value = this.#number(input, functionCall);
     const text = labelText(argument, this.#scope);
-    // A join across Vaults adds only whole numbers, so decimals are scaled up there.
-    const decimalPlaces = this.#scope.context.report.matching ? this.#decimalPlacesOf(value, name, text) : undefined;
+    // A join across Vaults adds only whole numbers, so decimals are scaled up there. The split does that for centred ones.
+    const isCentred = name !== 'sum' && this.#sums.rangesOf([value], input.filter).ranges;
+    const isScaled = this.#scope.context.report.matching && !isCentred;
+    const decimalPlaces = isScaled ? this.#decimalPlacesOf(value, name, text) : undefined;
     const possible = possibleValues(name, this.#sums.valuesWhere(value, input.filter));
     const measure = decimalPlaces
       ? this.#ofScaled(functionCall, value, input.filter, text, 10 ** decimalPlaces)
@@ -360,6 +367,9 @@ export class Measures {
     const expression = call('round', call('multiply', value.expression, integer(divisor)));
     const measure = this.#ofOne(functionCall, { expression, type: value.type }, filter, `${text} * ${divisor}`);
     const { kind } = measure.statistic;
+    // Scaling alone would make nearly every range wide.
+    if (!this.#sums.hasWideRange(value, filter))
+      for (const index of measure.sums) this.#sums.update(index, { hasWideRange: false });
     // The user reads a plain sum's bound, and gives its accuracy, in the value's own unit.
     if (kind === 'sum') this.#sums.update(measure.sums[0]!, { divisor });
     if (kind === 'variance') return { ...measure, divisor: divisor ** 2, whole: false };

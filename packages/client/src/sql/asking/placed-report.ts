@@ -5,7 +5,7 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Policy } from '@scs/protocol/governance';
 import { matchingVaults, type VaultChoice } from '@scs/protocol/resources';
-import type { Table } from '@scs/protocol/sql';
+import type { JoinMember, Table } from '@scs/protocol/sql';
 import { planReport, textWithPlacement, type Placement, type Report } from '@scs/planner';
 import { loadPostgres } from '@scs/planner/postgres';
 import { eventRoomOf } from './event-room.ts';
@@ -67,6 +67,16 @@ export const placementOf = async (
   const sole = together.map((one) => ({ tables: namesOf(one), sizeBand: one[0]!.sizeBand }));
   const events = hasSoleVaults ? eventRoomOf(report, sole, policy) : undefined;
   return isSuited && !events ? undefined : { sides, pooled, events };
+};
+
+/** As `placementOf`, for a manifest that names the Vaults of its join, and is signed without offers. */
+export const placementAmong = ({ join }: Report, members: readonly JoinMember[] = []): Placement | undefined => {
+  const sides = (join?.sides ?? []).map(({ table, further, needsOneVault }) => ({
+    names: [table, ...further].map(({ name }) => name),
+    isPooled: needsOneVault && members.filter(({ domain }) => domain === table.name).length > 1,
+  }));
+  const pooled = sides.flatMap(({ names, isPooled }) => (isPooled ? names : []));
+  return pooled.length > 0 ? { sides: sides.map(({ names }) => names), pooled } : undefined;
 };
 
 /** Plans the report again, for the tables that lie together. Throws SqlError. */

@@ -323,7 +323,11 @@ export const prepareSums = async (
   runner: Pick<TaskRunner, 'stored'>,
 ): Promise<Preparation> => {
   const { report, budgetRequest } = question;
-  const setting = settingForLosses(report, question.setting);
+  // A lookalike's moments fit together only if none of them is clipped.
+  const setting = {
+    ...settingForLosses(report, question.setting),
+    ...(report.source.lookalike && { keepsRanges: true }),
+  };
   if (!report.isPart) checkApplies(report, budgetRequest);
   if (asksEachSite(report)) return prepareParts({ report, budgetRequest, setting: question.setting }, runner);
   // At first, only the bounds that the user gave are known.

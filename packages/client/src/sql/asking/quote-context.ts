@@ -321,9 +321,13 @@ export const specOf = (request: TaskRequest, quoteContext: QuoteContext) => ({
 });
 
 /** The people that the size bands allow. A Vault usually has more than the band below its own. */
-export const peopleOf = ({ policy, vaults, availability }: QuoteContext): Target['people'] => {
+export const peopleOf = ({ policy, vaults, availability, terms }: QuoteContext): Target['people'] => {
   const most = availability?.able.reduce((sum, { sizeBand }) => sum + bandSubjects(policy, sizeBand), 0);
-  const fewest = vaults.reduce((sum, { sizeBand }) => sum + (sizeBand > 0 ? bandSubjects(policy, sizeBand - 1) : 0), 0);
+  const fewestIn = (side: typeof vaults): number =>
+    side.reduce((sum, { sizeBand }) => sum + (sizeBand > 0 ? bandSubjects(policy, sizeBand - 1) : 0), 0);
+  // The sides of a join hold the same people, so the smallest one counts.
+  const sides = Map.groupBy(vaults, ({ vault }) => terms.joined?.find((member) => member.vault === vault)?.domain);
+  const fewest = sides.size > 0 ? Math.min(...sides.values().map(fewestIn)) : 0;
   return most ? { fewest, most } : undefined;
 };
 

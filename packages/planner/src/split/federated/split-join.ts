@@ -39,6 +39,7 @@ import {
 import { describedCuts } from '../../algebra/cuts.ts';
 import { overflowsIn } from '../../algebra/overflows.ts';
 import { meetsFault } from '../../known-faults.ts';
+import { withCentredSums } from './centred-sums.ts';
 import { unrevisedFaults } from './unrevised-faults.ts';
 import { inWholeNumbers } from './whole-numbers.ts';
 import { clippingOf, pushIntoSlice, localUse, subjectLeavesVault } from './partial-aggregate.ts';
@@ -331,17 +332,13 @@ const splitGrouping = (grouping: Grouping, relation: PersonRelation, options: Sp
   );
   const parts = merging.split(splitter, []);
 
-  const cells = cellCount({ dimensions: [...grouping.dimensions] });
   const dimensions = grouping.dimensions.map((one, i) =>
     withOrigin({ ...one, value: parts.keys[i]! }, origins.get(one)),
   );
-  const sums = grouping.sums.map((sum, i) => {
-    const of = withOrigin(contributions[i]!(parts), origins.get(sum.of));
-    // A person who leaves one Vault may stay in another, so their contribution is replaced and not
-    // just removed. This can move the sum by up to twice its bound.
-    const sensitivity = Math.sqrt(replacementFactor({ size: cells * binCount(of), signed: isSigned(of) }));
-    return { ...sum, of, sensitivity };
-  });
+  const sums = grouping.sums.map((sum, i) => ({
+    ...sum,
+    of: withOrigin(contributions[i]!(parts), origins.get(sum.of)),
+  }));
   return { ...grouping, relation: parts.tree, dimensions, sums, clipped: clippedOf(splitter, relation, parts) };
 };
 
@@ -353,23 +350,29 @@ const REMEDIES: Readonly<Record<string, keyof SplitOptions>> = {
 
 const REMEDIES_FOR_FRACTIONS = ['sumsBeforeScaling', 'carriesDecimals'] as const;
 
-/** `relation` has the grouping's rows, as if they lay in one place. Throws Refusal. */
-export const splitFederatedJoin = (
-  grouping: Grouping,
-  relation: PersonRelation,
-  options: SplitOptions = {},
-): Grouping => {
+const splitPlain = (grouping: Grouping, relation: PersonRelation, options: SplitOptions = {}): Grouping => {
   try {
     const split = splitGrouping(grouping, relation, options);
     const whole = inWholeNumbers(split, options);
     // A grouping that needs true fractions comes back as it is.
     const forFractions = whole === split && REMEDIES_FOR_FRACTIONS.find((option) => !options[option]);
-    if (forFractions) return splitFederatedJoin(grouping, relation, { ...options, [forFractions]: true });
+    if (forFractions) return splitPlain(grouping, relation, { ...options, [forFractions]: true });
     for (const fault of unrevisedFaults(whole)) meetsFault(fault);
     return whole;
   } catch (error) {
     const remedy = error instanceof Refusal ? REMEDIES[error.detail?.kind ?? ''] : undefined;
     if (!remedy || options[remedy]) throw error;
-    return splitFederatedJoin(grouping, relation, { ...options, [remedy]: true });
+    return splitPlain(grouping, relation, { ...options, [remedy]: true });
   }
+};
+
+/** `relation` has the grouping's rows, as if they lay in one place. Throws Refusal. */
+export const splitFederatedJoin = (grouping: Grouping, relation: PersonRelation): Grouping => {
+  const split = withCentredSums(grouping, relation, (plain) => splitPlain(plain, relation));
+  const cells = cellCount({ dimensions: [...grouping.dimensions] });
+  // A person who leaves one Vault may stay in another, so their contribution is replaced and not
+  // just removed. This can move the sum by up to twice its bound.
+  const sensitivityOf = (of: Contribution): number =>
+    Math.sqrt(replacementFactor({ size: cells * binCount(of), signed: isSigned(of) }));
+  return { ...split, sums: split.sums.map((sum) => ({ ...sum, sensitivity: sensitivityOf(sum.of) })) };
 };

@@ -59,14 +59,25 @@ test.each([
   [undefined, [3, 4], undefined],
 ])('the worst error of a mean and a sum (%#)', (ranges, errors, worst) =>
   expect(
-    worstError(stub({ sums: [{}, {}, {}], block: { measures: [{ sums: [0, 1], ranges }, { sums: [2] }] } }), errors),
+    worstError(
+      stub({ sums: [{}, {}, {}], block: { measures: [{ sums: [0, 1], ranges }, { sums: [2] }], quotients: [] } }),
+      errors,
+    ),
   ).toBe(worst),
 );
 
 test("a rate of a half has only its centred sum's error", () => {
-  const rate = { sums: [{}, { centring: { whole: 0, middle: 0.5 } }], block: { measures: [{ sums: [0, 1] }] } };
+  const rate = {
+    sums: [{}, { centring: { whole: 0, middle: 0.5 } }],
+    block: { measures: [{ sums: [0, 1] }], quotients: [] },
+  };
   // The whole is 1000 ±10, and the centred sum 0 ±5. So the part is 500 ±7.07.
   expect(worstError(stub(rate), [10 / 1000, Math.hypot(5, 5) / 500])).toBeCloseTo(5 / 500, 9);
+});
+
+test('a quotient has the errors of both its measures', () => {
+  const measures = [{ sums: [0] }, { sums: [1] }];
+  expect(worstError(stub({ sums: [{}, {}], block: { measures, quotients: [measures] } }), [3, 4])).toBe(5);
 });
 
 test("a centred sum gets its middle back, and a part of its count's error", () => {

@@ -16,7 +16,7 @@ import {
   type NormHistogram,
 } from '@scs/statistics/answer';
 import { centringOf, momentsAt, type Moments } from '@scs/planner/formats';
-import { isOfPlainSums, type PrivateAggregate } from '@scs/planner';
+import { isOfPlainSums, type Measure, type PrivateAggregate } from '@scs/planner';
 import { CELL_SIZE, LOSS } from '@scs/statistics/tuning';
 import { choiceNear, distanceFromMiddle, withoutFarTails } from '../bounds/choose-bound.ts';
 import { possibleCellsIn, halfWidthAt, unitNoise, type Setting, type SumBudget } from '../bounds/sum-bound.ts';
@@ -249,7 +249,7 @@ const rateError = (ofPart = NaN, ofWhole = NaN): number =>
   Math.hypot(Math.SQRT1_2 * ofPart, Math.SQRT1_2 * ofPart - ofWhole);
 
 /**
- * The largest error of the aggregate's measures. A mean has that of its sum and of its count, and
+ * The largest error of the aggregate's measures and their quotients. A mean has that of its sum and of its count, and
  * the error of a centred sum has both already. `stored` is the answer, if the errors are its own.
  */
 export const worstError = (
@@ -257,15 +257,23 @@ export const worstError = (
   errors: SumErrors,
   stored?: ReleasedAnswer,
 ): number | undefined => {
-  const measureErrors = aggregate.block.measures.map(({ sums, ranges }) => {
+  const { measures, quotients } = aggregate.block;
+  const errorOf = ({ sums, ranges }: Pick<Measure, 'sums' | 'ranges'>): number => {
     const last = sums.at(-1)!;
     const centring = stored ? centringAt(stored, last) : aggregate.sums[last]!.centring;
     if (centring && centring.whole === sums[0]) return rateError(errors[last], errors[centring.whole]);
     // A measure with ranges is centred, and its first sum is the count.
     const counted = ranges ? sums.slice(1) : sums;
     return Math.hypot(...counted.map((index) => errors[index] ?? NaN));
-  });
-  const worst = Math.max(...measureErrors);
+  };
+  // A quotient of two counts or sums is a mean in other words.
+  const errorOfQuotient = (factors: readonly Measure[]): number => {
+    const sums = factors.flatMap((one) => one.sums);
+    if (sums.length > 2) return Math.hypot(...factors.map(errorOf));
+    return Math.min(errorOf({ sums }), errorOf({ sums: sums.toReversed() }));
+  };
+  const shown = quotients.filter((factors) => factors.every((one) => measures.includes(one)));
+  const worst = Math.max(...measures.map(errorOf), ...shown.map(errorOfQuotient));
   return Number.isNaN(worst) ? undefined : worst;
 };
 

@@ -192,7 +192,7 @@ export const budgetForAccuracy = (even: AggregateBudget, within: number, basis: 
   });
   const budget = aggregateBudget(aggregate, needed, basis);
   const sums = budget.sums.map((sum, i) =>
-    isMeasured(aggregate, i) ? { ...even.sums[i]!, rho: sum.rho, centredNoise: sum.centredNoise } : sum,
+    isMeasured(aggregate, i) ? { ...even.sums[i]!, sum: sum.sum, rho: sum.rho, centredNoise: sum.centredNoise } : sum,
   );
   return { ...budget, sums };
 };

@@ -71,6 +71,9 @@ test.each<[number | undefined, Partial<Target>, number]>([
 test.each([
   ['avg(n), sum(n) / 2', 1, 1],
   ['sum(n) - sum(x)', 0, 1],
+  ['round(100.0 * sum(n) / nullif(count(*), 0), 1)', 1, 1],
+  ['(sum(n) - sum(x)) / count(*)', 0, 1],
+  ['1.0 * sum(n) / sum(count(*)) OVER ()', 0, 1],
   ['sum(n), stddev(n)', 0, 0],
   ['kind', 0, 0],
 ])('%s has %d priced aggregates by default, and %d on request', (list, ...counts) =>
@@ -117,4 +120,4 @@ test.each([
   expect(sized(found, fewest)).toEqual({ savers: 1, takesAll });
 });
 
-test('a join is never sized to save budget', () => expect(sized(1, 5000, { isJoined: true }).savers).toBe(0));
+test('a join is sized to save budget too', () => expect(sized(1, 5000, { isJoined: true }).savers).toBe(1));

@@ -10,7 +10,14 @@
 import type { Rho } from '@scs/protocol/core';
 import type { BudgetPeriod } from '@scs/protocol/governance';
 import { total } from '@scs/statistics/numbers';
-import { isMeasured, isOfPlainSums, plansWith, type PrivateAggregate, type Report } from '@scs/planner';
+import {
+  isMeasured,
+  isOfPlainSums,
+  plansWith,
+  type OutputColumn,
+  type PrivateAggregate,
+  type Report,
+} from '@scs/planner';
 import { BOUND_SEARCH, DEFAULT_LIMIT, TARGET_ERROR } from '@scs/statistics/tuning';
 import { unitNoise } from '../bounds/sum-bound.ts';
 import { earlierResultsIn } from '../stored/earlier-results.ts';
@@ -76,15 +83,24 @@ const LEAST_HISTOGRAM = 12e-6;
 /** Any stored answer is as accurate as one with this budget. */
 const NEGLIGIBLE_RHO = 1e-12;
 
+const spoilsPercents = ({ direct, measures, isQuotient, isDifference }: OutputColumn, report: Report): boolean => {
+  // A lift subtracts one cell of a measure from another.
+  if (isDifference && report.join && plansWith(report, 'centredJoins')) return true;
+  const isPriced =
+    isQuotient && measures.every(({ block }) => block === measures[0]!.block && block.quotients.length > 0);
+  return !direct && measures.length > 1 && !isPriced;
+};
+
 /**
  * Returns the keys of the aggregates that get the target error. An error of 5 % in each sum can
  * ruin a variance or the difference of two measures. So only counts, sums and means are priced, and
- * by default only where no column combines several of them.
+ * by default only where no column combines several of them, except as a quotient.
  */
-export const pricedAmong = ({ statements }: Report, { isRequired }: Target): Set<string> => {
+export const pricedAmong = (report: Report, { isRequired }: Target): Set<string> => {
+  const { statements } = report;
   const priced = new Set(statements.flatMap(({ aggregates }) => aggregates.map(({ key }) => key)));
   for (const { aggregates, columns } of statements) {
-    const combined = columns.flatMap(({ direct, measures }) => (!direct && measures.length > 1 ? measures : []));
+    const combined = columns.flatMap((column) => (spoilsPercents(column, report) ? column.measures : []));
     for (const { key, block } of aggregates) {
       const isPlain = block.measures.length > 0 && block.measures.every(isOfPlainSums);
       if (!isPlain || (!isRequired && combined.some((one) => one.block === block))) priced.delete(key);
@@ -112,7 +128,7 @@ export const areLarge = ({ people }: Target): boolean => (people?.fewest ?? 0) >
 const mayStop = (target: Target, report: Report): boolean => {
   if (target.isRequired) return true;
   if (report.only || target.hasPaid) return false;
-  return target.questions !== undefined || (areLarge(target) && !report.join && plansWith(report, 'frugalDefault'));
+  return target.questions !== undefined || (areLarge(target) && plansWith(report, 'frugalDefault'));
 };
 
 /** Small Vaults may spend their whole limit on a fine answer. */
@@ -199,7 +215,13 @@ const priceOf = (target: Pricing, limit: AggregateBudget, knowledge: Knowledge):
   if (!target.priced.has(aggregate.key) || errorAt(aggregate, most, knowledge) === undefined) return undefined;
   if (isSmallGroup(target, aggregate, knowledge)) return undefined;
   const needed = rhoForError(aggregate, target.error, most, judgedFor(target, knowledge));
-  const fine = rhoForError(aggregate, finestError(target), target.sparePart * most, knowledge);
+  const isRate = aggregate.block.quotients.length > 0 && !target.isRequired;
+  const fine = rhoForError(
+    aggregate,
+    isRate ? TARGET_ERROR.fine.ofQuotients : finestError(target),
+    target.sparePart * most,
+    knowledge,
+  );
   return Math.max(needed, fine, leastRhoOf(limit));
 };
 
@@ -228,7 +250,7 @@ const mustBeSized = (target: Target, { aggregate, sums, rho }: AggregateBudget, 
  */
 const maySaveBySizing = (target: Target, limit: AggregateBudget, { setting }: Knowledge): boolean => {
   const { people, leastCharge } = target;
-  if (!people?.fewest || setting.keepsRanges || setting.savesFees || limit.aggregate.isJoined) return false;
+  if (!people?.fewest || setting.keepsRanges || setting.savesFees) return false;
   const affordsTwoTasks = limit.rho >= Math.max(leastCharge / BOUND_SEARCH.share, leastLimitOf(limit));
   return affordsTwoTasks && leastError(limit.aggregate, limit.rho, people.most, setting) < finestError(target);
 };
@@ -275,7 +297,9 @@ export const pricingFor = (
   knowledge: Knowledge,
 ): { pricing: Pricing; likely: AggregateBudget[] } => {
   const priced = pricedAmong(report, target);
-  const areTooFewToSave = plansWith(report, 'frugalDefault') && (target.people?.most ?? 0) <= DEFAULT_LIMIT.unsized;
+  const areTooFewToSave = plansWith(report, 'frugalDefault')
+    ? (target.people?.most ?? 0) <= DEFAULT_LIMIT.unsized
+    : report.join !== undefined;
   const toSize = new Set<string>();
   const sizedToSave = new Set<string>();
   for (const limit of limits.filter(({ aggregate }) => priced.has(aggregate.key))) {
