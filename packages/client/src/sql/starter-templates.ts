@@ -29,6 +29,8 @@ export interface Names {
   readonly hasOneRetailer: boolean;
   /** The condition that a purchase falls into the window after this time of a contact. */
   readonly follows: (purchase: string, contact: string) => string;
+  /** Set if purchases are asked by week: the first Monday of the weeks that can follow a contact, and the one after them. */
+  readonly weeks: { readonly first: string; readonly end: string } | undefined;
   /** The word for the amount in the names of results. */
   readonly spend: string;
 }
@@ -54,7 +56,9 @@ export const windowOf =
   };
 
 /** Returns a name that the statement can't do without. Throws ScsError if the tables lack it. */
-export type Need = (name: Exclude<keyof Names, 'retailers' | 'hasOneRetailer' | 'follows' | 'spend'>) => string;
+export type Need = (
+  name: Exclude<keyof Names, 'retailers' | 'hasOneRetailer' | 'follows' | 'weeks' | 'spend'>,
+) => string;
 
 const overlap = (need: Need, { id, purchases, profile, retailers }: Names): string[] => {
   const contacts = need('contacts');
@@ -119,13 +123,28 @@ GROUP BY 1 ORDER BY 1;`,
   ];
 };
 
+/** Each week is one event, so a range of few weeks loses none, however often people buy. */
+const liftWindow = ({ follows, weeks }: Names, day: string) => {
+  if (!weeks)
+    return { advice: EVENT_LIMIT_ADVICE, span: `within ${WINDOW_DAYS} days`, condition: follows(day, 'contacted') };
+  const weekOf = (date: string): string => `date_trunc('week', ${date})::date`;
+  return {
+    advice:
+      "-- The range of purchases follows from the period that the contacts' Vaults state. Keep it within 64 weeks.",
+    span: 'in the week of its contact and the next',
+    condition: `${day} >= '${weeks.first}' AND ${day} < '${weeks.end}'
+    AND ${weekOf(day)} - ${weekOf('contacted')} BETWEEN 0 AND 7`,
+  };
+};
+
 /**
  * Compares the people who got a campaign with those who were held out, in three steps:
  * - `member` has each person of the campaign, with their group and first contact;
  * - `person` adds whether they bought within the window, and how much they spent;
  * - `arm` averages both numbers for each group.
  */
-const lift = (need: Need, { id, purchases, follows, spend }: Names): string[] => {
+const lift = (need: Need, names: Names): string[] => {
+  const { id, purchases, spend } = names;
   const arm = need('arm');
   const heldOut = need('heldOut');
   const contactDay = need('contactDay');
@@ -133,13 +152,12 @@ const lift = (need: Need, { id, purchases, follows, spend }: Names): string[] =>
   const campaign = need('campaign');
   const someCampaign = need('someCampaign');
   const amount = need('amount');
-  const day = need('day');
-  const isInWindow = follows(`p.${day}`, 'contacted');
+  const { advice, span, condition } = liftWindow(names, `p.${need('day')}`);
   return [
-    `${EVENT_LIMIT_ADVICE}
+    `${advice}
 -- Name a campaign from which people were held out at random. Without any, there is no row.
 -- The intervals of sample_avg hold both sampling and noise.
--- What the campaign changed within ${WINDOW_DAYS} days, for each person who got it
+-- What the campaign changed ${span}, for each person who got it
 WITH member AS (
   SELECT ${id}, bool_and(${arm} = ${heldOut}) AS held_out, min(${contactDay}) AS contacted
   FROM ${contacts}
@@ -150,7 +168,7 @@ WITH member AS (
   FROM member m
   LEFT JOIN ${purchases} p
     ON p.${id} = m.${id} AND p.${amount} >= 0
-    AND ${isInWindow}
+    AND ${condition}
   GROUP BY 1, 2
 ), arm AS (
   SELECT held_out, sample_avg(bought) AS bought, sample_avg(spent) AS spent FROM person GROUP BY 1

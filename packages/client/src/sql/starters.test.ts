@@ -31,6 +31,23 @@ test('a column of free text is neither a profile nor a campaign', () => {
   expect(joinStarter('lift', catalogue, withText)).toBe(joinStarter('lift', catalogue, known));
 });
 
+test.each([
+  [7, { first: '2017-05-10', last: '2017-10-30' }, "p.day >= '2017-05-08' AND p.day < '2017-11-13'"],
+  [7, { first: '2015-05-10', last: '2017-10-30' }, undefined],
+  [7, undefined, undefined],
+  [1, { first: '2017-05-10', last: '2017-10-30' }, undefined],
+])(
+  'a lift over ranges of %d days, with contacts in %j, has a range that loses no events: %s',
+  (days, period, range) => {
+    const own = joinCatalogue(days);
+    const tables = tablesOf(own).map((table) => ({ table, vaults: [{ vault: 'alder/main', period }] }));
+    const text = joinStarter('lift', own, tables);
+    expect(/p\.day >= .*/.exec(text)?.[0]).toBe(range);
+    const { clipped } = planReport({ text, name: 'lift' }, own, postgres).statements[0]!.aggregates[0]!;
+    expect(clipped === undefined).toBe(range !== undefined);
+  },
+);
+
 test('a refusal names the tables that were tried, and the option that chooses others', () => {
   expect(() => joinStarter('lift', catalogue, known, { domain: BRAND })).toThrow(
     `The nearest fit is ${BRAND} as purchases and ${DOMAIN} as contacts. See kubectl symphony tables, and name the table of purchases with --table.`,

@@ -5,7 +5,8 @@
  */
 import { unapprovedJoin, type Catalogue } from '@scs/protocol/catalogue';
 import { noteOf, quoteLiteral, textsOf, type Note } from '@scs/protocol/core';
-import { MAX_JOINED_VAULTS, type Table, type TableColumn } from '@scs/protocol/sql';
+import { formatDay, MAX_JOINED_VAULTS, parseDay, type Table, type TableColumn } from '@scs/protocol/sql';
+import type { StatedPeriod } from './asking/period-warnings.ts';
 import { ScsError } from '../errors.ts';
 import { STARTER_TEMPLATES, windowOf, type Names, type Need } from './starter-templates.ts';
 
@@ -18,13 +19,19 @@ export const JOIN_QUESTIONS = {
 export type JoinStarter = keyof typeof JOIN_QUESTIONS;
 export const JOIN_STARTERS = Object.keys(JOIN_QUESTIONS) as JoinStarter[];
 
+interface OfferingVault {
+  readonly vault: string;
+  readonly partners?: readonly string[];
+  readonly period?: StatedPeriod | undefined;
+}
+
 export interface OfferedTable {
   readonly table: Table;
   /**
    * The Vaults that offer the table, or undefined where no cluster shows them. A Vault that takes
    * part in joins has `partners`.
    */
-  readonly vaults: readonly { readonly vault: string; readonly partners?: readonly string[] }[] | undefined;
+  readonly vaults: readonly OfferingVault[] | undefined;
 }
 
 /** The error's words for each name that a template may need. */
@@ -173,6 +180,23 @@ const retailersOf = ({ vaults = [] }: OfferedTable): string[] => {
   return preferred.map(({ vault }) => vault).slice(0, MAX_JOINED_VAULTS - 1);
 };
 
+/** A row carries all events of a person if no more than these are possible. */
+const MAX_WEEKS = 64;
+/** Day 0 is a Thursday. */
+const mondayOf = (day: number): number => 7 * Math.floor((day + 3) / 7) - 3;
+
+/** Undefined unless both days are dates, purchases are asked by week, and all Vaults of the contacts state a short period. */
+const weeksOf = (contacts: OfferedTable | undefined, { purchaseTimes, contactTimes }: Candidates): Names['weeks'] => {
+  const [purchase, contact] = [purchaseTimes[0], contactTimes[0]];
+  if (purchase?.type !== 'date' || purchase.minimumDays !== 7 || contact?.type !== 'date' || contact.minimumDays > 7)
+    return undefined;
+  const days = (contacts?.vaults ?? []).flatMap(({ period }) => [period?.first, period?.last]);
+  const mondays = days.map((day) => mondayOf(parseDay(day ?? '') ?? NaN));
+  const first = Math.min(...mondays);
+  const end = Math.max(...mondays) + 14;
+  return first < end && end - first <= 7 * MAX_WEEKS ? { first: formatDay(first), end: formatDay(end) } : undefined;
+};
+
 const namesOf = ({ identifier, purchases, contacts }: Roles, candidates: Candidates, quoted: Quoter): Names => {
   const { amounts, purchaseTimes, purchaseKeys, profiles, contactTimes, campaigns, arm } = candidates;
   const [campaign] = campaigns;
@@ -191,6 +215,7 @@ const namesOf = ({ identifier, purchases, contacts }: Roles, candidates: Candida
     arm: nameOf(arm),
     heldOut: arm && quoteLiteral(arm.values!.find((value) => HELD_OUT.test(value))!),
     follows: windowOf(purchaseTimes[0], contactTimes[0]),
+    weeks: weeksOf(contacts, candidates),
     spend: isAmountMoney(candidates) ? 'spend' : 'amount',
     retailers: retailersOf(purchases),
     hasOneRetailer: purchases.vaults?.length === 1,
