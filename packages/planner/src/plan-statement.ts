@@ -6,10 +6,10 @@
 import type { SelectStmt } from 'libpg-query';
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
 import { distinctNotes } from '@scs/protocol/core';
-import type { Table } from '@scs/protocol/sql';
+import { MAX_JOINED_VAULTS, type Table } from '@scs/protocol/sql';
 import { relationsIn } from './algebra/tables-read.ts';
 import { PostgresError, type Postgres } from './postgres/postgres.ts';
-import { identifierIn, identifierBetween, tablesOfSides } from './bind/join-identifier.ts';
+import { approvedSides, identifierIn, identifierBetween, tablesOfSides } from './bind/join-identifier.ts';
 import { columnWarnings } from './bind/column-warnings.ts';
 import { siteUseIn } from './bind/site-column.ts';
 import { withPlainIdentifier } from './bind/identifier-spellings.ts';
@@ -94,12 +94,14 @@ export const contextOf = (
 });
 
 /** The tables that the statement's plan runs over, or the sides of its join. */
-const overOfStatement = ({ report: { matching, reads = [] }, blocks }: Context): Over => {
+const overOfStatement = ({ report: { matching, reads = [] }, blocks }: Context, catalogue?: Catalogue): Over => {
   if (!matching) return [...new Set(reads.map(({ table }) => table.name))];
+  const sides = tablesOfSides([{ matching, blocks }]);
+  const areTooMany = sides.length > MAX_JOINED_VAULTS && catalogue;
   return {
     identifier: matching.identifier.column,
     domains: [],
-    further: furtherOf(tablesOfSides([{ matching, blocks }])),
+    further: furtherOf(areTooMany ? approvedSides([{ matching, blocks }], matching.identifier, catalogue) : sides),
   };
 };
 
@@ -130,7 +132,7 @@ const runPhases = (parsed: ParsedStatement, base: BaseContext, report: Context['
   const { select, blocks } = questions.remaining(context.blocks, whole, columns);
   checkEventsApply(context);
 
-  const over = overOfStatement(context);
+  const over = overOfStatement(context, base.catalogue);
   const columnNotes = [
     ...columnWarnings(parsed.select, base.tables),
     ...(matching ? unmatchedTotalNotes(blocks, base.tables, matching.identifier) : []),

@@ -200,3 +200,19 @@ describe('where subjects share addresses', () => {
     });
   });
 });
+
+test('ten tables of two companies share an identifier', async () => {
+  const names = ['shop', 'site'].flatMap((vault) => [1, 2, 3, 4, 5].map((i) => [vault, `${vault}${i}`] as const));
+  const rows = (first: number): string =>
+    Array.from({ length: 600 }, (_, i) => `p${first + i}@example.org,${i % 2 ? 'a' : 'b'}\n`).join('');
+  const files = names.map(([vault, name], i) => [`${vault}/${name}.csv`, `email,kind\n${rows(10 * i)}`]);
+  using folder = written(Object.fromEntries(files));
+  using records = await fileRecords({ data: folder.data, identifier: 'email' });
+  const [first, ...others] = names.map(([, name]) => name).toSorted((a, b) => a.at(-1)!.localeCompare(b.at(-1)!));
+  const text = `SELECT count(*) FROM ${first} ${others.map((name) => `JOIN ${name} USING (email)`).join(' ')}`;
+  const { tables } = await new Trial(records).ask({ text, name: 'It' }, { budget: 90, noise: false });
+  expect(tables[0]!.result.rows[0]![0]).toMatchObject({
+    text: '510',
+    trial: { truth: expect.toBeOneOf([510, '510']) },
+  });
+});

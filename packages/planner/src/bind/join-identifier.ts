@@ -13,7 +13,7 @@ import {
 } from '@scs/protocol/catalogue';
 import { explain } from '@scs/protocol/core';
 import { vaultChoiceText, type VaultChoice } from '@scs/protocol/resources';
-import type { Table } from '@scs/protocol/sql';
+import { MAX_JOINED_VAULTS, MAX_TABLES, type Table } from '@scs/protocol/sql';
 import { as, findAll, lastName, namesOf } from '../postgres/syntax-tree.ts';
 import { relationsIn, tablesUnder } from '../algebra/tables-read.ts';
 import type { Block, ReportJoin } from '../model.ts';
@@ -249,16 +249,31 @@ const checkApproved = (
   throw new Refusal('SqlUnsupported', explain({ code: 'JoinNotApproved', identifier: column, domains }), location);
 };
 
-/** Two tables that may go together in a Vault, but may not be matched across Vaults, can only be one side. */
-const approvedSides = (joined: readonly JoinedStatement[], { column }: Identifier, catalogue: Catalogue): Side[] => {
+/**
+ * Two tables that may go together in a Vault, but may not be matched across Vaults, can only be one side. With more
+ * sides than a join has Vaults, some others must be one too. The client corrects a wrong guess from the Vaults' offers.
+ */
+export const approvedSides = (
+  joined: readonly JoinedStatement[],
+  { column }: Identifier,
+  catalogue: Catalogue,
+): Side[] => {
   const together: (readonly string[])[] = [];
   for (;;) {
     const sides = tablesOfSides(joined, together);
-    const names = sides.map((side) => side.map(({ name }) => name));
-    const pairs = names.flatMap(([first], i) => names.slice(i + 1).map(([other]) => [first!, other!]));
-    const pair = pairs.find((one) => unapprovedJoin(catalogue, column, one) && !unapprovedTables(catalogue, one));
+    const pairs = sides
+      .flatMap((first, i) =>
+        sides
+          .slice(i + 1)
+          .map((other) => ({ names: [first[0].name, other[0].name], size: first.length + other.length })),
+      )
+      .filter(({ names }) => !unapprovedTables(catalogue, names));
+    const mustGuess = sides.length > MAX_JOINED_VAULTS && !joined[0]!.matching.placement;
+    const pair =
+      pairs.find(({ names }) => unapprovedJoin(catalogue, column, names)) ??
+      pairs.find(({ size }) => mustGuess && size <= MAX_TABLES);
     if (!pair || sides.length <= 2) return sides;
-    together.push(pair);
+    together.push(pair.names);
   }
 };
 
