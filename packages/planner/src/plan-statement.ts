@@ -6,10 +6,10 @@
 import type { SelectStmt } from 'libpg-query';
 import type { Catalogue, Identifier } from '@scs/protocol/catalogue';
 import { distinctNotes } from '@scs/protocol/core';
-import type { Table } from '@scs/protocol/sql';
+import { MAX_JOINED_VAULTS, type Table } from '@scs/protocol/sql';
 import { relationsIn } from './algebra/tables-read.ts';
 import { PostgresError, type Postgres } from './postgres/postgres.ts';
-import { identifierIn, identifierBetween, tablesOfSides } from './bind/join-identifier.ts';
+import { approvedSides, identifierIn, identifierBetween, tablesOfSides } from './bind/join-identifier.ts';
 import { columnWarnings } from './bind/column-warnings.ts';
 import { siteUseIn } from './bind/site-column.ts';
 import { withPlainIdentifier } from './bind/identifier-spellings.ts';
@@ -21,6 +21,7 @@ import { translateExpression } from './lower/expression.ts';
 import type { PlannedStatement } from './model.ts';
 import type { ParsedStatement } from './parse/parse.ts';
 import { requirePublic, withPositiveDivisors } from './split/post-processing.ts';
+import { unmatchedTotalNotes } from './split/federated/unmatched-totals.ts';
 import { planOutermost, planQuery } from './split/query.ts';
 import { planJoin } from './plan-join.ts';
 import { Refusal } from './refusal.ts';
@@ -93,12 +94,14 @@ export const contextOf = (
 });
 
 /** The tables that the statement's plan runs over, or the sides of its join. */
-const overOfStatement = ({ report: { matching, reads = [] }, blocks }: Context): Over => {
+const overOfStatement = ({ report: { matching, reads = [] }, blocks }: Context, catalogue?: Catalogue): Over => {
   if (!matching) return [...new Set(reads.map(({ table }) => table.name))];
+  const sides = tablesOfSides([{ matching, blocks }]);
+  const areTooMany = sides.length > MAX_JOINED_VAULTS && catalogue;
   return {
     identifier: matching.identifier.column,
     domains: [],
-    further: furtherOf(tablesOfSides([{ matching, blocks }])),
+    further: furtherOf(areTooMany ? approvedSides([{ matching, blocks }], matching.identifier, catalogue) : sides),
   };
 };
 
@@ -129,8 +132,11 @@ const runPhases = (parsed: ParsedStatement, base: BaseContext, report: Context['
   const { select, blocks } = questions.remaining(context.blocks, whole, columns);
   checkEventsApply(context);
 
-  const over = overOfStatement(context);
-  const columnNotes = columnWarnings(parsed.select, base.tables);
+  const over = overOfStatement(context, base.catalogue);
+  const columnNotes = [
+    ...columnWarnings(parsed.select, base.tables),
+    ...(matching ? unmatchedTotalNotes(blocks, base.tables, matching.identifier) : []),
+  ];
   const statement = {
     text: parsed.text,
     title: parsed.title,

@@ -27,6 +27,7 @@ import {
   shownTable,
   termsOf,
   withCellLosses,
+  withLifts,
   type PrintableAnswer,
   type ReportQuote,
   type QuoteOptions,
@@ -275,7 +276,7 @@ export class Trial {
       throw new ScsError('SqlUnknownName', `The statement reads no table. The tables are ${names.join(', ')}.`);
     }
     const vaults = this.#records.vaults(planned).map((vault) => ({ ...vault, tables: vault.tables.map(renamed) }));
-    const placement = await placementOf(planned, offersOf(vaults, catalogue, this.#policy));
+    const placement = await placementOf(planned, offersOf(vaults, catalogue, this.#policy), this.#policy);
     const report = await placedReport(planned, placement, catalogue);
     return { report, catalogue, vaults, renamed };
   }
@@ -302,7 +303,7 @@ export class Trial {
 
   /** The price and the errors that a group would quote. Throws ScsError. */
   async quote(source: SqlSource, options: QuoteOptions = {}): Promise<ReportQuote> {
-    return this.#quoted(await this.#planned(source, options), options);
+    return withLifts(await this.#quoted(await this.#planned(source, options), options), options.expect);
   }
 
   /** Throws ScsError, or the reason of `options.signal`. */

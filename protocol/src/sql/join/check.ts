@@ -39,6 +39,7 @@ import type { ValueType } from '../types.ts';
 import { malformed, PlanError, tooLarge, type PlanPath } from '../problem.ts';
 import { sourcesOf } from '../sources.ts';
 import type { TableColumn } from '../tables.ts';
+import { centringConstants } from './centring.ts';
 import { nodesIn } from './parts.ts';
 import type { JoinerRelation, JoinPlan, ResolvedJoin, SidePlan } from './plan.ts';
 import { MAX_ROW_FIELDS } from './row.ts';
@@ -56,7 +57,7 @@ const checkCarriedTypes = (columns: readonly Checked[], path: PlanPath): void =>
   if (key) {
     const { name } = [...key.reads][0]!;
     const problem = `${name} is a key, which stays in its Vault; count it with count(DISTINCT ...) and GROUP BY the identifier before the join`;
-    throw notInJoins(problem, path);
+    throw new PlanError('NotInJoins', problem, path, { kind: 'carriedKey', column: name });
   }
   if (columns.some(({ type }) => type === 'decimal')) throw notInJoins(HAS_FRACTIONS, path);
 };
@@ -206,7 +207,9 @@ const checkJoinerRelations = (
 
 /** Refuses the types and functions for which the joiner has no gates. */
 const checkJoinerExpressions = ({ relations, statements }: JoinPlan): void => {
+  const centring = centringConstants(statements);
   for (const [node, path] of nodesIn({ relations, statements })) {
+    if (centring.has(node)) continue;
     if (node.op === 'toDecimal' || isRealFunction(node.op) || ('type' in node && node.type === 'decimal'))
       throw notInJoins(HAS_FRACTIONS, path);
   }

@@ -39,10 +39,12 @@ import {
 import { describedCuts } from '../../algebra/cuts.ts';
 import { overflowsIn } from '../../algebra/overflows.ts';
 import { meetsFault } from '../../known-faults.ts';
+import { withCentredSums } from './centred-sums.ts';
 import { unrevisedFaults } from './unrevised-faults.ts';
 import { inWholeNumbers } from './whole-numbers.ts';
 import { clippingOf, pushIntoSlice, localUse, subjectLeavesVault } from './partial-aggregate.ts';
 import { withoutWindow } from './windows.ts';
+import { groupedByTableKey } from './keyed-rows.ts';
 import { mergedGroups, mergingFunction, withCountsOnce, type Merge } from './merged-groups.ts';
 import { splitPair } from './split-pair.ts';
 import {
@@ -130,6 +132,11 @@ const keyOrItsCell = (name: string, read: readonly Expression[]): Expression => 
   return only && others.length === 0 && textOfCells(only)?.op === 'column' ? only : column(name);
 };
 
+const splitInPlaceOf = (splitter: Splitter, operator: object, rewritten: PersonRelation, pushdown: Pushdown): Parts => {
+  splitter.rewrites.getOrInsert(operator, []).push(rewritten);
+  return splitter.split(rewritten, pushdown);
+};
+
 /** Splits a GROUP BY: its input gives partial aggregates, and the joiner merges them. */
 const splitAggregate = (
   splitter: Splitter,
@@ -141,6 +148,8 @@ const splitAggregate = (
   const terms = pushdown.terms.map(ofOneRow);
   const wanted = new Set([...afterwards, ...pushdown.keys, ...terms].flatMap(columnsIn));
   const used = aggregates.filter(({ name }) => wanted.has(name));
+  const ofTable = groupedByTableKey(input!, keys, used);
+  if (ofTable) return splitInPlaceOf(splitter, operator, ofTable, pushdown);
   const groupKeys = keys.map((name) => keyOrItsCell(name, [...afterwards, ...pushdown.keys, ...terms]));
   const merging = new Merging(input!, groupKeys);
   const merges = used.map((one) => merging.add(one));
@@ -198,7 +207,8 @@ const splitRelation = (splitter: Splitter, relation: PersonRelation, pushdown: P
   const use = localUse(relation);
   if (use) return pushIntoSlice(splitter, relation, use, pushdown);
   if (operator.op === 'aggregate') return splitAggregate(splitter, relation, operator, pushdown);
-  if (operator.op === 'window') return splitter.split(withoutWindow(relation, operator, pushdown), pushdown);
+  if (operator.op === 'window')
+    return splitInPlaceOf(splitter, operator, withoutWindow(relation, operator, pushdown), pushdown);
   if (operator.op === 'union') return splitUnion(splitter, inputs, pushdown);
   if (operator.op === 'product') throw subjectLeavesVault(origins.get(operator));
   if (operator.op === 'pairing') return splitPair(splitter, relation, operator, pushdown);
@@ -289,7 +299,7 @@ const clippedOf = (splitter: Splitter, relation: PersonRelation, { required }: P
     relation: subjectsIn(overflow.relation),
     limit: 1,
   }));
-  return { relation: clippedPeople(splitter, required, carriedOverflows), ...describedCuts(relation, cuts) };
+  return { relation: clippedPeople(splitter, required, carriedOverflows), ...describedCuts(relation, cuts, splitter) };
 };
 
 /** Subqueries that read each other twice could make the work grow without end. */
@@ -302,6 +312,8 @@ const newSplitter = (location: number | undefined, options: SplitOptions): Split
     ...options,
     name: () => `_${names++}`,
     clipping: new Map(),
+    rewrites: new Map(),
+    picks: new Map(),
     split: (input, pushdown) => {
       if (splits++ > MAX_SPLITS)
         throw new Refusal('SqlTooLarge', 'This join has too many steps. Simplify it.', location);
@@ -320,17 +332,13 @@ const splitGrouping = (grouping: Grouping, relation: PersonRelation, options: Sp
   );
   const parts = merging.split(splitter, []);
 
-  const cells = cellCount({ dimensions: [...grouping.dimensions] });
   const dimensions = grouping.dimensions.map((one, i) =>
     withOrigin({ ...one, value: parts.keys[i]! }, origins.get(one)),
   );
-  const sums = grouping.sums.map((sum, i) => {
-    const of = withOrigin(contributions[i]!(parts), origins.get(sum.of));
-    // A person who leaves one Vault may stay in another, so their contribution is replaced and not
-    // just removed. This can move the sum by up to twice its bound.
-    const sensitivity = Math.sqrt(replacementFactor({ size: cells * binCount(of), signed: isSigned(of) }));
-    return { ...sum, of, sensitivity };
-  });
+  const sums = grouping.sums.map((sum, i) => ({
+    ...sum,
+    of: withOrigin(contributions[i]!(parts), origins.get(sum.of)),
+  }));
   return { ...grouping, relation: parts.tree, dimensions, sums, clipped: clippedOf(splitter, relation, parts) };
 };
 
@@ -340,23 +348,31 @@ const REMEDIES: Readonly<Record<string, keyof SplitOptions>> = {
   repeatedRows: 'trustsSingleRows',
 };
 
-/** `relation` has the grouping's rows, as if they lay in one place. Throws Refusal. */
-export const splitFederatedJoin = (
-  grouping: Grouping,
-  relation: PersonRelation,
-  options: SplitOptions = {},
-): Grouping => {
+const REMEDIES_FOR_FRACTIONS = ['sumsBeforeScaling', 'carriesDecimals'] as const;
+
+const splitPlain = (grouping: Grouping, relation: PersonRelation, options: SplitOptions = {}): Grouping => {
   try {
     const split = splitGrouping(grouping, relation, options);
-    const whole = inWholeNumbers(split);
+    const whole = inWholeNumbers(split, options);
     // A grouping that needs true fractions comes back as it is.
-    if (whole === split && !options.sumsBeforeScaling)
-      return splitFederatedJoin(grouping, relation, { ...options, sumsBeforeScaling: true });
+    const forFractions = whole === split && REMEDIES_FOR_FRACTIONS.find((option) => !options[option]);
+    if (forFractions) return splitPlain(grouping, relation, { ...options, [forFractions]: true });
     for (const fault of unrevisedFaults(whole)) meetsFault(fault);
     return whole;
   } catch (error) {
     const remedy = error instanceof Refusal ? REMEDIES[error.detail?.kind ?? ''] : undefined;
     if (!remedy || options[remedy]) throw error;
-    return splitFederatedJoin(grouping, relation, { ...options, [remedy]: true });
+    return splitPlain(grouping, relation, { ...options, [remedy]: true });
   }
+};
+
+/** `relation` has the grouping's rows, as if they lay in one place. Throws Refusal. */
+export const splitFederatedJoin = (grouping: Grouping, relation: PersonRelation): Grouping => {
+  const split = withCentredSums(grouping, relation, (plain) => splitPlain(plain, relation));
+  const cells = cellCount({ dimensions: [...grouping.dimensions] });
+  // A person who leaves one Vault may stay in another, so their contribution is replaced and not
+  // just removed. This can move the sum by up to twice its bound.
+  const sensitivityOf = (of: Contribution): number =>
+    Math.sqrt(replacementFactor({ size: cells * binCount(of), signed: isSigned(of) }));
+  return { ...split, sums: split.sums.map((sum) => ({ ...sum, sensitivity: sensitivityOf(sum.of) })) };
 };
