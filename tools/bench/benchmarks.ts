@@ -371,9 +371,9 @@ export const BENCHMARKS: readonly Benchmark[] = [
     name: 'campaign',
     summary: "an ad campaign's lift and last touch beside their floors, and the budget of all its questions",
     needs: 'nothing',
-    full: { people: [20_000, 200_000], runs: 20, searches: 3 },
-    quick: { people: [2000], runs: 1, searches: 1 },
-    run: async ({ people, ...repeats }) => (await import('./campaign/benchmark.ts')).campaign(people, repeats),
+    full: { people: 20_000, scale: [1, 10], runs: 20, searches: 2 },
+    quick: { people: 2000, scale: [2], runs: 1, searches: 1 },
+    run: async ({ people, scale, ...repeats }) => (await import('./campaign/benchmark.ts')).campaign(people, scale, repeats),
   }),
   benchmark({
     name: 'lookalike',

@@ -25,12 +25,11 @@ interface Measuring {
 const textOf = (figure: number): string => (Number.isFinite(figure) ? digits(figure, 2) : 'open');
 
 /** The cells of a row behind its title. The last is the share of the intervals that are finite. */
-const cellsOf = ({ runs }: Asked, figure: () => number, floor: number): string[] => {
-  if (runs.length === 0) return ['refused', '', '', ''];
+const cellsOf = ({ runs }: Asked, figure: number, floor: number): string[] => {
   const values = runs.flatMap(({ result }) => result.rows.map((row) => row.at(-1)));
   const finite = values.filter((value) => Number.isFinite(halfWidthOf(value)));
   const share = `${Math.floor((100 * finite.length) / Math.max(1, values.length))} %`;
-  return [textOf(figure()), textOf(floor), textOf(figure() / floor), share];
+  return [textOf(figure), textOf(floor), textOf(figure / floor), share];
 };
 
 const medianHalfWidth = ({ runs }: Asked): number => median(runs.map(({ result }) => halfWidthOf(result.rows[0]?.[0])));
@@ -39,7 +38,7 @@ const rhoOf = ({ epochRho }: Asked): number => (BUDGET / 100) * epochRho;
 const ROWS: Readonly<Record<string, (measuring: Measuring) => Promise<string[]>>> = {
   'half width of the lift in buyers, in points': async ({ truth, ask }) => {
     const asked = await ask('lift');
-    return cellsOf(asked, () => medianHalfWidth(asked), liftFloor(truth, rhoOf(asked)));
+    return cellsOf(asked, medianHalfWidth(asked), liftFloor(truth, rhoOf(asked)));
   },
   "last touch: error of five creatives' conversions": async ({ truth, ask }) => {
     const asked = await ask('last touch');
@@ -48,19 +47,19 @@ const ROWS: Readonly<Record<string, (measuring: Measuring) => Promise<string[]>>
       const shown = byCreative(result, 'conversions');
       return [...truth.conversions].map(([creative, conversions]) => (shown.get(creative) ?? 0) - conversions);
     });
-    const error = (): number => Math.sqrt(total(errors.map((one) => one ** 2)) / errors.length);
+    const error = Math.sqrt(total(errors.map((one) => one ** 2)) / errors.length);
     return cellsOf(asked, error, lastTouchFloor(truth, rhoOf(asked)));
   },
   "a mean's width in a join, over that in one Vault": async ({ ask }) => {
     const joined = await ask('a mean in a join');
     const alone = await ask('a mean in one Vault');
-    return cellsOf(joined, () => medianHalfWidth(joined) / medianHalfWidth(alone), JOIN_NOISE);
+    return cellsOf(joined, medianHalfWidth(joined) / medianHalfWidth(alone), JOIN_NOISE);
   },
   'budget of a match rate within one point, in %': async ({ truth, ask }) => {
     const asked = await ask('the match rate', MATCH_RATE_BUDGET);
     // A half width falls with the root of the budget.
     const halfWidths = asked.runs.map(({ result }) => halfWidthOf(valuesIn(result, 'percent')[0]));
-    const budget = (): number => MATCH_RATE_BUDGET * median(halfWidths) ** 2;
+    const budget = MATCH_RATE_BUDGET * median(halfWidths) ** 2;
     return cellsOf(asked, budget, (100 * matchRateFloor(truth)) / asked.epochRho);
   },
 };
@@ -69,7 +68,7 @@ export const ERROR_HEADINGS = ['asked alone', 'SCS', 'floor', 'over the floor', 
 
 export const errorRows = async (redrawer: Redrawer, truth: Truth, repeats: Repeats): Promise<string[][]> => {
   const ask: Measuring['ask'] = (name, budget = BUDGET) =>
-    askOften(redrawer, { name, text: ALONE[name] }, { budget }, repeats);
+    askOften(redrawer, { name, text: ALONE[name] }, budget, repeats);
   const rows: string[][] = [];
   for (const [title, measure] of Object.entries(ROWS)) rows.push([title, ...(await measure({ truth, ask }))]);
   return rows;

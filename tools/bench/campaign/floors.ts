@@ -78,6 +78,20 @@ const readTruth = async (db: DuckDBConnection, folder: string): Promise<Truth> =
 
 export const truthIn = (folder: string): Promise<Truth> => withDuckDb((db) => readTruth(db, folder));
 
+/** The truth if each person is there so many times. */
+export const withCopies = (truth: Truth, copies: number): Truth => {
+  const armOf = (arm: Arm): Arm => ({ ...arm, people: copies * arm.people });
+  const totalsOf = (totals: Truth['revenue']) => new Map([...totals].map(([name, sum]) => [name, copies * sum]));
+  return {
+    customers: copies * truth.customers,
+    test: armOf(truth.test),
+    holdout: armOf(truth.holdout),
+    conversions: totalsOf(truth.conversions),
+    revenue: totalsOf(truth.revenue),
+    squaredLosses: truth.squaredLosses.map((loss) => copies ** 2 * loss),
+  };
+};
+
 const deviationAt = (rho: number): number => JOIN_NOISE / Math.sqrt(2 * rho);
 
 /** The half width of the lift, in points. The mechanism counts each arm's buyers and its other people. */
@@ -91,5 +105,5 @@ export const liftFloor = ({ test, holdout }: Truth, rho: number): number => {
 export const lastTouchFloor = ({ squaredLosses }: Truth, rho: number): number =>
   Math.min(...BOUNDS.map((bound, i) => Math.sqrt(squaredLosses[i]! + (bound * deviationAt(rho)) ** 2)));
 
-/** The rho that gives the match rate within one point. */
-export const matchRateFloor = ({ customers }: Truth): number => ((Z95 * JOIN_NOISE) / (customers / 100)) ** 2 / 2;
+/** The rho that gives the match rate within one point. Two Vaults noise one count, and its divisor is free. */
+export const matchRateFloor = ({ customers }: Truth): number => (Z95 / (customers / 100)) ** 2;

@@ -1,8 +1,9 @@
 /** Asks the statements of examples/campaign many times, and reads their answers. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ScsError } from '@scs/client/core';
-import { costOf, type QuoteOptions, type StatementResult } from '@scs/client/sql';
+import { ignoring } from '@scs/client/core';
+import { requestFor } from '@scs/client/internal/sql/asking/tasks.ts';
+import { costOf, findBounds, type ReportQuote, type StatementResult } from '@scs/client/sql';
 import { step } from '../../scripts/host/progress.ts';
 import { ROOT } from '../page.ts';
 import type { Redrawer, Repeats } from '../sql/redraws.ts';
@@ -23,34 +24,38 @@ export interface Run {
 }
 
 export interface Asked {
-  /** Empty if the statement is refused. */
   readonly runs: readonly Run[];
   /** The whole budget. */
   readonly epochRho: number;
 }
 
-const isRefusal = (error: unknown): boolean => error instanceof ScsError && error.code.startsWith('Sql');
+export interface Question {
+  readonly name: string;
+  readonly text: string;
+}
 
-export const askOften = (
-  redrawer: Redrawer,
-  { name, text }: { readonly name: string; readonly text: string },
-  options: QuoteOptions,
-  repeats: Repeats,
-): Promise<Asked> =>
-  step(`Asking for ${name}`, async () => {
-    try {
-      const quote = await redrawer.quote(text, options);
-      const { epochRho } = quote.quoteContext;
-      const runs = (await redrawer.answers(quote, repeats)).map(({ statements, paid }) => ({
-        result: statements[0]!.result,
-        cost: (100 * costOf(paid, quote.quoteContext).rho) / epochRho,
-      }));
-      return { runs, epochRho };
-    } catch (error) {
-      if (isRefusal(error)) return { runs: [], epochRho: Number.NaN };
-      throw error;
-    }
+const percentOf = (tasks: Parameters<typeof costOf>[0], { quoteContext }: ReportQuote): number =>
+  (100 * costOf(tasks, quoteContext).rho) / quoteContext.epochRho;
+
+export const askOften = (redrawer: Redrawer, question: Question, budget: number, repeats: Repeats): Promise<Asked> =>
+  step(`Asking for ${question.name}`, async () => {
+    const quote = await redrawer.quote(question.text, { budget });
+    const runs = (await redrawer.answers(quote, repeats)).map(({ statements, paid }) => ({
+      result: statements[0]!.result,
+      cost: percentOf(paid, quote),
+    }));
+    return { runs, epochRho: quote.quoteContext.epochRho };
   });
+
+/** The earlier Tasks decide the cost, so the answering one does not run. They may also stop the question as too noisy. */
+export const byDefault = async (redrawer: Redrawer, { text }: Question): Promise<{ cost: number; stops: boolean }> => {
+  const quote = await redrawer.quote(text, {});
+  if (quote.obstacle) return { cost: 0, stops: true };
+  const runner = redrawer.group.runner({ seed: 0, noise: 'normal' });
+  const found = await findBounds(quote.preparation, runner).catch(ignoring('AccuracyUnreachable'));
+  const answer = found && requestFor(found.bounded);
+  return { cost: percentOf([...runner.requests, ...(answer ? [answer] : [])], quote), stops: !found };
+};
 
 type Value = StatementResult['rows'][number][number];
 

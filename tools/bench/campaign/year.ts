@@ -1,10 +1,9 @@
 /** Asks all questions of the campaign, adds up their budget, and checks the two decisions. */
-import { total } from '@scs/statistics/numbers';
 import type { StatementResult } from '@scs/client/sql';
 import { median } from '../figures.ts';
 import type { Redrawer, Repeats } from '../sql/redraws.ts';
 import type { Truth } from './floors.ts';
-import { askOften, byCreative, halfWidthOf, statementOf, valuesIn, type Run } from './questions.ts';
+import { askOften, byCreative, byDefault, halfWidthOf, statementOf, valuesIn, type Run } from './questions.ts';
 
 /** The budget in percent that the guide to joins gives to each statement of examples/campaign. */
 export const PLAN = {
@@ -30,37 +29,33 @@ const DECISIONS: Readonly<Partial<Record<string, (result: StatementResult, truth
   'last-touch': (result, { revenue }) => leaderOf(byCreative(result, 'revenue')) === leaderOf(revenue),
 };
 
-/** The half width of the median number, as a share of that number. */
-const relativeHalfWidth = ({ result }: Run): number => {
-  const numbers = result.rows.flat().filter(({ interval }) => interval);
-  return numbers.length > 0 ? median(numbers.map((one) => halfWidthOf(one) / Math.abs(Number(one.text)))) : Infinity;
+const percent = (number: number): string => `${number.toFixed(1)} %`;
+
+/** The median half width of the finite intervals as a share of their numbers, and the share of open ones. */
+const intervalCells = (runs: readonly Run[]): string[] => {
+  const numbers = runs.flatMap(({ result }) => result.rows.flat()).filter(({ interval }) => interval);
+  const finite = numbers.filter((one) => Number.isFinite(halfWidthOf(one)));
+  const halfWidths = finite.map((one) => halfWidthOf(one) / Math.abs(Number(one.text)));
+  const open = `${Math.ceil((100 * (numbers.length - finite.length)) / Math.max(1, numbers.length))} %`;
+  return [finite.length > 0 ? percent(100 * median(halfWidths)) : '', open];
 };
 
-const percent = (number: number): string => (Number.isFinite(number) ? `${number.toFixed(1)} %` : 'open');
+export const YEAR_HEADINGS = ['question', 'budget', 'median half width', 'open intervals', 'true decision', 'budget by default'];
 
-export const YEAR_HEADINGS = ['question', 'budget', 'median half width', 'true decision'];
-
-/** With `isPlanned` each question gets its budget of `PLAN`, and otherwise the default. */
-export const yearRows = async (
-  redrawer: Redrawer,
-  truth: Truth,
-  repeats: Repeats,
-  isPlanned: boolean,
-): Promise<string[][]> => {
+export const yearRows = async (redrawer: Redrawer, truth: Truth, repeats: Repeats): Promise<string[][]> => {
   const rows: string[][] = [];
-  const costs: number[] = [];
+  const spent = { planned: 0, byDefault: 0 };
   for (const [name, budget] of Object.entries(PLAN)) {
     const decides = DECISIONS[name];
     const question = { name, text: statementOf(name) };
-    const { runs } = await askOften(redrawer, question, isPlanned ? { budget } : {}, decides ? repeats : { runs: 1 });
-    if (runs.length === 0) {
-      rows.push([name, 'refused', '', '']);
-      continue;
-    }
-    const cost = median(runs.map((run) => run.cost));
+    const { runs } = await askOften(redrawer, question, budget, decides ? repeats : { runs: 1 });
+    const planned = median(runs.map((run) => run.cost));
+    const { cost, stops } = await byDefault(redrawer, question);
     const decided = decides ? `${runs.filter(({ result }) => decides(result, truth)).length} of ${repeats.runs}` : '';
-    costs.push(cost);
-    rows.push([name, percent(cost), percent(100 * median(runs.map(relativeHalfWidth))), decided]);
+    const ofDefault = stops ? `stops after ${percent(cost)}` : percent(cost);
+    rows.push([name, percent(planned), ...intervalCells(runs), decided, ofDefault]);
+    spent.planned += planned;
+    spent.byDefault += cost;
   }
-  return [...rows, [`all ${costs.length} answers`, percent(total(costs)), '', '']];
+  return [...rows, ['all', percent(spent.planned), '', '', '', percent(spent.byDefault)]];
 };

@@ -11,6 +11,7 @@ import {
 } from '@scs/client/sql';
 import type { Policy } from '@scs/protocol/governance';
 import { clippedTruth, LocalGroup, Trial, type FileRecords } from '@scs/trial';
+import { ExactSums } from './exact-sums.ts';
 
 export interface Repeats {
   readonly runs: number;
@@ -18,20 +19,18 @@ export interface Repeats {
   readonly searches?: number;
 }
 
-/** Keeps the exact sums of all its questions. */
 export class Redrawer {
   readonly group: LocalGroup;
   readonly #trial: Trial;
 
-  constructor(records: FileRecords, policy: Policy) {
-    const vaults = records.vaults().map(({ vault, tables }) => ({
-      vault,
-      domain: tables[0]!,
-      tables: tables.slice(1),
-      snapshot: records.snapshots.get(vault),
-    }));
-    this.group = new LocalGroup({ catalogue: records.catalogue, policy, vaults });
-    this.#trial = new Trial(records, policy);
+  /** With `copies`, each person of the files stands for so many. Every number of a Task is a sum over people. */
+  constructor(sums: ExactSums, policy: Policy, copies = 1) {
+    const { records, vaults } = sums;
+    this.group = new LocalGroup({ catalogue: records.catalogue, policy, vaults }, async (task) =>
+      (await sums.of(task)).map((number) => BigInt(copies) * number),
+    );
+    const enlarged = records.vaults().map((vault) => ({ ...vault, people: copies * vault.people }));
+    this.#trial = new Trial({ ...records, vaults: () => enlarged }, policy);
   }
 
   quote(text: string, options: QuoteOptions): Promise<ReportQuote> {
@@ -76,7 +75,7 @@ export const redraws = async (
   options: QuoteOptions,
   runs: number,
 ): Promise<Redraw[]> => {
-  const redrawer = new Redrawer(records, policy);
+  const redrawer = new Redrawer(new ExactSums(records), policy);
   const { group } = redrawer;
   const quote = await redrawer.quote(text, options);
   const { report } = quote.preparation;
