@@ -36,6 +36,8 @@ export interface Design {
   readonly range: Interval;
   /** A cell of fewer people is suppressed. */
   readonly threshold: number;
+  /** Set if the arms are two measures. Their interval is then wider, as `correlationFactors` says. */
+  readonly maySharePeople: boolean;
 }
 
 export interface Campaign {
@@ -82,12 +84,13 @@ const meansOf = ({ range: { low, high } }: Design, { mean }: Campaign): number[]
 
 /** By how many standard errors the effect exceeds the half width of its interval, in the worst row. */
 const marginOf = (designs: readonly Design[], campaign: Campaign, effect: number): number => {
-  const errors = designs.flatMap((design) =>
-    meansOf(design, campaign).map((mean) =>
-      standardError(design, campaign, mean, Math.min(effect, design.range.high - mean)),
-    ),
+  const margins = designs.flatMap((design) =>
+    meansOf(design, campaign).map((mean) => {
+      const error = standardError(design, campaign, mean, Math.min(effect, design.range.high - mean));
+      return effect / error - Z_OF_DRAWS * (design.maySharePeople ? Math.SQRT2 : 1);
+    }),
   );
-  return effect / Math.max(...errors) - Z_OF_DRAWS;
+  return Math.min(...margins);
 };
 
 export const chanceToDetect = (designs: readonly Design[], campaign: Campaign, effect: number): number =>

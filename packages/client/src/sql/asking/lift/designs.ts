@@ -73,7 +73,8 @@ export const designsOf = ({ comparisons }: Lift, answers: PlannedAnswers, thresh
     const range = holdout.measure.possible;
     if (!range || !Number.isFinite(range.high - range.low)) return undefined;
     if (![treated, holdout].every((arm) => clipsNobody(arm, answerTo(arm)))) return undefined;
-    designs.push({ treated: noisedArm('treated', treated), holdout: noisedArm('holdout', holdout), range, threshold });
+    const arms = { treated: noisedArm('treated', treated), holdout: noisedArm('holdout', holdout) };
+    designs.push({ ...arms, range, threshold, maySharePeople: treated.measure !== holdout.measure });
   }
   return designs;
 };
