@@ -6,11 +6,15 @@ import { tablesOf } from '@scs/protocol/sql';
 import { remembered } from '@scs/protocol/core';
 import { POWER } from '@scs/statistics/answer';
 import { total } from '@scs/statistics/numbers';
-import { seededUniform, type Uniform } from '@scs/statistics/internal/numbers/gaussian.ts';
+import { shuffled, stratifiedNormals } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { productionPolicy, studyPolicy } from '@scs/trial';
 import { answerTo, Campaigns, FILTERED_LIFT, liftOf, liftsOf, type Members } from './campaigns.ts';
 
-const RUNS = 100;
+/** Each arm's sampling error takes every second of these quantiles once, so that few runs give a steady share. */
+const QUANTILES = stratifiedNormals(0)
+  .toSorted((a, b) => a - b)
+  .filter((_, i) => i % 2 === 1);
+const RUNS = QUANTILES.length;
 const PRICE = 40;
 
 const ending = new AsyncDisposableStack();
@@ -20,9 +24,8 @@ const under = { production: new Campaigns(ending, productionPolicy()), study: ne
 const tables = tablesOf(joinCatalogue()).map((table) => ({ table, vaults: undefined }));
 const STARTER = joinStarter('lift', joinCatalogue(), tables).replace(/campaign = '\w+'/, "campaign = 'autumn'");
 
-const sampled = (arm: Members['arm'], people: number, rate: number, uniform: Uniform): Members[] => {
-  let buyers = 0;
-  for (let i = 0; i < people; i++) buyers += Number(uniform() < rate);
+const sampled = (arm: Members['arm'], people: number, rate: number, z: number): Members[] => {
+  const buyers = Math.round(people * rate + z * Math.sqrt(people * rate * (1 - rate)));
   return [
     { arm, people: buyers, spend: PRICE },
     { arm, people: people - buyers },
@@ -47,12 +50,12 @@ const shareDetected = remembered(async (scenario: (typeof SCENARIOS)[number]): P
   const raisedRate = rate + detection!.effect! / (isRate ? 1 : PRICE);
 
   const firstSeed = RUNS * SCENARIOS.indexOf(scenario);
-  const uniform = seededUniform(firstSeed);
+  const ofHoldout = shuffled(QUANTILES, firstSeed);
   let detected = 0;
   for (let run = 0; run < RUNS; run++) {
     const campaign = [
-      ...sampled('sent', people * (1 - holdout), raisedRate, uniform),
-      ...sampled('held_out', people * holdout, rate, uniform),
+      ...sampled('sent', people * (1 - holdout), raisedRate, QUANTILES[run]!),
+      ...sampled('held_out', people * holdout, rate, ofHoldout[run]!),
     ];
     const { columns, rows } = await answerTo(quote, campaigns.runner(campaign, firstSeed + run));
     const lift = rows[0]?.[columns.findIndex(({ name }) => name === column)];

@@ -1,7 +1,7 @@
 /** Puts the forecast of a lift into words. */
 import { ifSettable, joinMessages, mention, msg, type Message } from '@scs/protocol/core';
 import { POWER } from '@scs/statistics/answer';
-import { formatNumber, roundUp } from '@scs/statistics/numbers';
+import { formatNumber, roundDown, roundUp } from '@scs/statistics/numbers';
 import type { Assumption, Detection, LiftForecast, Remedy } from '../../api/explanation.ts';
 import type { QuoteContext } from '../asking/quote-context.ts';
 import { messageIn, type Tool } from './tools.ts';
@@ -17,11 +17,16 @@ export interface LiftText {
 const twoDigits = (number: number): string => number.toLocaleString('en-US', { maximumSignificantDigits: 2 });
 const percent = (share: number): string => `${twoDigits(100 * share)}%`;
 
-/** A detectable effect and a needed amount must hold as they are printed. */
-const roundedUp = (number: number): number => {
-  const step = 10 ** (Math.floor(Math.log10(number)) - 1);
-  return roundUp(number / step) * step;
-};
+const toTwoDigits =
+  (round: (value: number) => number) =>
+  (number: number): number => {
+    const step = 10 ** (Math.floor(Math.log10(number)) - 1);
+    return round(number / step) * step;
+  };
+
+/** An effect, a needed amount and a limit must each hold as they are printed. */
+const roundedUp = toTwoDigits(roundUp);
+const roundedDown = toTwoDigits(roundDown);
 
 const effectText = ({ isRate }: LiftForecast, effect: number): string => {
   if (!isRate) return `${twoDigits(effect)} per person`;
@@ -75,8 +80,7 @@ const smallerOf = (lift: LiftForecast, { smaller }: Detection, { epochRho }: Quo
     const reached = effectAtMost === null ? 'no lift' : effectText(lift, roundedUp(effectAtMost));
     return `${lever} is not enough: ${text(most).toLowerCase()} would detect ${reached}.`;
   };
-  const upTo = (most: number, share: number): string =>
-    percent(Math.min(Math.floor(100 * most) / 100, roundedUp(share)));
+  const upTo = (most: number, share: number): string => percent(Math.min(roundedDown(most), roundedUp(share)));
   return {
     heading: isExpected
       ? `${expected} To detect it ${OFTEN}, change one of these:`
