@@ -373,7 +373,8 @@ export const BENCHMARKS: readonly Benchmark[] = [
     needs: 'nothing',
     full: { people: 20_000, scale: [1, 10], runs: 20, searches: 2 },
     quick: { people: 2000, scale: [2], runs: 1, searches: 1 },
-    run: async ({ people, scale, ...repeats }) => (await import('./campaign/benchmark.ts')).campaign(people, scale, repeats),
+    run: async ({ people, scale, ...repeats }) =>
+      (await import('./campaign/benchmark.ts')).campaign(people, scale, repeats),
   }),
   benchmark({
     name: 'lookalike',

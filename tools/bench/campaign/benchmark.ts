@@ -27,7 +27,11 @@ const tablesAt = async (sums: ExactSums, truth: Truth, copies: number, repeats: 
 };
 
 /** Measures a campaign of `people` matched people, and each multiple of it in `scales`. */
-export const campaign = async (people: number, scales: readonly number[], repeats: Required<Repeats>): Promise<BenchReport> => {
+export const campaign = async (
+  people: number,
+  scales: readonly number[],
+  repeats: Required<Repeats>,
+): Promise<BenchReport> => {
   if (!scales.every(Number.isInteger)) throw new Error('--scale takes whole numbers here, such as 1,10');
   using folder = mkdtempDisposableSync(join(tmpdir(), 'campaign-'));
   writeCampaign(folder.path, people);

@@ -40,7 +40,14 @@ const intervalCells = (runs: readonly Run[]): string[] => {
   return [finite.length > 0 ? percent(100 * median(halfWidths)) : '', open];
 };
 
-export const YEAR_HEADINGS = ['question', 'budget', 'median half width', 'open intervals', 'true decision', 'budget by default'];
+export const YEAR_HEADINGS = [
+  'question',
+  'budget',
+  'median half width',
+  'open intervals',
+  'true decision',
+  'budget by default',
+];
 
 export const yearRows = async (redrawer: Redrawer, truth: Truth, repeats: Repeats): Promise<string[][]> => {
   const rows: string[][] = [];
