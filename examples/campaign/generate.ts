@@ -123,7 +123,7 @@ class Campaign {
 }
 
 /** Writes a folder for each company, with a CSV file for each table. */
-export const writeCampaign = (folder: string, matched: number): void => {
+export const writeCampaign = (folder: string, matched = 20_000): void => {
   const campaign = new Campaign();
   let people = 0;
   const repeat = (times: number, add: (email: string) => unknown): void => {
@@ -140,9 +140,9 @@ export const writeCampaign = (folder: string, matched: number): void => {
 };
 
 if (import.meta.main) {
-  const [folder, matched = '20000'] = process.argv.slice(2);
-  if (folder === undefined || !/^[1-9]\d*$/.test(matched)) {
+  const [folder, matched] = process.argv.slice(2);
+  if (folder === undefined || (matched !== undefined && !/^[1-9]\d*$/.test(matched))) {
     console.error('Usage: node generate.ts FOLDER [MATCHED PEOPLE]');
     process.exitCode = 2;
-  } else writeCampaign(folder, Number(matched));
+  } else writeCampaign(folder, matched === undefined ? undefined : Number(matched));
 }

@@ -290,10 +290,11 @@ describe('joins of examples/campaign-lift', () => {
     const guide = [...readFileSync(inRepository('docs/guides/joins.md'), 'utf8').matchAll(/```sql\n([^`]+)/g)];
     const texts = [
       ...files.map((name) => readFileSync(inRepository(`examples/campaign-lift/${name}`), 'utf8')),
-      ...guide.map(([, sql]) => sql!),
+      // test/sql/manual-trials.long.test.ts asks those of examples/campaign.
+      ...guide.map(([, sql]) => sql!).filter((sql) => /retail\.purchase/.test(sql)),
       ...(await Promise.all(JOIN_STARTERS.map(async (kind) => (await symphony(offline('new', kind))).out))),
     ];
-    expect(texts).toHaveLength(13);
+    expect(texts).toHaveLength(12);
     // Only this campaign of the example has a hold-out.
     expect(texts.at(-1)).toContain("campaign = 'autumn'");
     for (const input of texts)
