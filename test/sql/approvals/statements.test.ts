@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { reviewRequest, wholePlan } from '@scs/client/internal/permissions/whole-plan.ts';
+import { planToApprove, reviewRequest, wholePlan } from '@scs/client/internal/permissions/whole-plan.ts';
 import { decodeSavedResult } from '@scs/client/internal/result/proof.ts';
 import { readSavedResult } from '@scs/client/internal/result/saved-result.ts';
 import { ask } from '@scs/client/internal/sql/asking/ask.ts';
@@ -12,7 +12,7 @@ import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { catalogueOf } from '@scs/client/internal/verify/bundle.ts';
 import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
 import type { Setting } from '@scs/client/sql';
-import type { Report } from '@scs/planner';
+import { formsOf, type Report } from '@scs/planner';
 import { decodeGenesis } from '@scs/protocol/governance';
 import { isCovered, partsOf, type Parameter, type Question } from '@scs/protocol/rules';
 import { encodeSqlPlan, type ReportPlan, type SqlPlan } from '@scs/protocol/sql';
@@ -103,15 +103,15 @@ test('it covers the search for keys, which needs a GROUP BY of that text', async
 
 const inRelease4 = (name: string): string => join(import.meta.dirname, '../../../cli/src/testing/format-4', name);
 test.each(readdirSync(inRelease4('.')).filter((file) => /^(sql|join)-.*\.saved$/.test(file)))(
-  "the plan of release 4 in %s and today's cover each other",
+  "the plan of release 4 in %s and one of today's cover each other",
   async (file) => {
     const { task, bundle } = decodeSavedResult(await readSavedResult(inRelease4(file)));
     const then = { ...questionOf(planOf('SELECT count(*) FROM purchase')), sqlPlan: task.spec.sqlPlan };
-    const today = questionOf(
-      planOf(task.spec.sql!, catalogueOf(bundle, decodeGenesis(readFileSync(inRelease4('genesis.bin'))))),
-    );
-    expect(isCovered(then, [approval(today)])).toBe(true);
-    expect(isCovered(today, [approval(then)])).toBe(!file.includes('bounds'));
+    const tables = catalogueOf(bundle, decodeGenesis(readFileSync(inRelease4('genesis.bin'))));
+    const report = planReport({ text: task.spec.sql!, name: 'it' }, tables, postgres);
+    expect(isCovered(then, [approval(questionOf(planToApprove(report, tables).plan!))])).toBe(true);
+    const isAskable = [...formsOf(report)].some((form) => isCovered(questionOf(wholePlan(form)!), [approval(then)]));
+    expect(isAskable).toBe(!file.includes('bounds'));
   },
 );
 
