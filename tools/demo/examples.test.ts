@@ -25,6 +25,7 @@ test('every Task manifest has a truth, against which a scenario holds its result
 
 /** Tests compute the paths of these files. */
 const UNNAMED = [
+  ...globSync('campaign/*.sql', { cwd: join(repository, 'examples') }),
   'compute/program.wat',
   'demo/genesis.yaml',
   'notebook/coffee.ipynb',
