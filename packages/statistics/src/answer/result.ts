@@ -48,6 +48,8 @@ export interface ResultColumn {
   readonly isUnmeasured?: boolean;
   /** Set if people may be clipped in it. */
   readonly bounds?: readonly StatedBound[];
+  /** Set if it has bounds and is computed from its sums, as `sum(cents) / 100` is. The bounds are not in its unit then. */
+  readonly isComputed?: boolean;
   /** Set if the bins of a percentile limit it. */
   readonly coarseBins?: CoarseBins;
   /** If it shows a key of the statement's only aggregate unchanged, the index of that key. */
@@ -162,7 +164,7 @@ const resultColumn = (
     noiseOnly,
     ...(readsAny(isUnmeasured) && { isUnmeasured: true }),
     key: isOnlyKey ? key?.index : undefined,
-    ...(bounds.length > 0 && { bounds }),
+    ...(bounds.length > 0 && { bounds, ...(!direct && { isComputed: true }) }),
   };
 };
 

@@ -39,10 +39,10 @@ export const boundPhrase = ({ bounds = [] }: ResultColumn): string => {
 };
 
 /** Such as "up to 200 dollars a person". A sum is named only where the column's own name leaves that open. */
-const upToPhrase = ({ bounds = [], unit }: ResultColumn): string => {
+const upToPhrase = ({ bounds = [], unit, isComputed }: ResultColumn): string => {
   const clipping = bounds.filter(({ isLimit }) => !isLimit);
   const amounts = clipping.map((one) => {
-    const isOwn = clipping.length === 1 && one.unit === unit && unit !== 'rows' && unit !== 'people';
+    const isOwn = !isComputed && clipping.length === 1 && one.unit === unit && unit !== 'rows' && unit !== 'people';
     return isOwn ? [formatRoughly(one.bound / one.divisor), unit ?? []].flat().join(' ') : amountText(one, one.bound);
   });
   return `up to ${listed(amounts)} a person`;
@@ -79,7 +79,7 @@ export const withLeadingClipped = (result: StatementResult): StatementResult & {
 export const leadingNotes = (result: StatementResult): Note[] => {
   const columns = distinctNames(result.columns).filter((_, i) => leadsWithClipped(result, i));
   if (columns.length === 0) return [];
-  const text = `The interval of ${columns.join(', ')} is wide, because noise can hide a few people who add far more than the rest. The clipped value is precise, but counts each person only up to the bound.`;
+  const text = `The interval of ${columns.join(', ')} is wide, because noise can hide a few people who add far more than the rest. The clipped value is more precise, but counts each person only up to the bound.`;
   return [noteOf('clipped-value-leads', text, { columns })];
 };
 

@@ -213,6 +213,13 @@ test('the terminal has the same numbers', () => {
   ]);
 });
 
+test('the heading of a computed column names the sum that has the bound', () => {
+  const [ward, cost] = result.columns;
+  const bounds = [{ ...cost!.bounds![0]!, sum: 'sum(micros)', unit: undefined, divisor: 1 }];
+  const inDollars = answerWith({ columns: [ward!, { ...cost!, unit: undefined, bounds, isComputed: true }] });
+  expect(answerLines(inDollars, NOW)[0]).toContain('cost, up to 2,500 in sum(micros) a person');
+});
+
 test.each<[ResultValue, string]>([
   [{ text: '100', interval: { low: 80, high: 121 } }, '100|±21'],
   [{ text: '100', interval: { low: 80, high: 122 } }, '100|80 to 122'],
