@@ -121,6 +121,12 @@ test.each<[string, string, (plan: JoinPlan) => boolean]>([
        SELECT DISTINCT ON (m.email, day) campaign, spend FROM ${TOUCHES} ORDER BY m.email, day, contact_day) t GROUP BY 1`,
     hasOperator('first'),
   ],
+  [
+    "a mean of each person's first row",
+    `SELECT campaign, avg((spend > 0)::int) FROM (
+       SELECT DISTINCT ON (m.email) campaign, spend FROM ${TOUCHES} ORDER BY m.email, day, contact_day) t GROUP BY 1`,
+    hasText('limitedBy'),
+  ],
   ...['row_number', 'rank'].map((fn): [string, string, (plan: JoinPlan) => boolean] => [
     `the first rows by ${fn}`,
     `SELECT campaign, count(*) FROM (

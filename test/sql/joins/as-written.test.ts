@@ -35,6 +35,8 @@ const EXACT = lines(`
   SELECT count(DISTINCT lower(u.email)) FROM users u JOIN (SELECT md5(lower(trim(email))) AS hem FROM customers WHERE email <> '') c ON md5(lower(u.email)) = c.hem
   SELECT channel, count(*), sum(revenue) FROM (SELECT revenue, channel, row_number() OVER (PARTITION BY sale_id ORDER BY shown_at DESC) n FROM ${TOUCHES}) t WHERE n = 1 GROUP BY 1
   SELECT channel, sum(revenue) FROM (SELECT DISTINCT ON (s.email, sold_at) revenue, channel FROM ${TOUCHES} ORDER BY s.email, sold_at, shown_at) t GROUP BY 1
+  SELECT channel, count(*), avg(revenue) FROM (SELECT DISTINCT ON (s.email) revenue, channel FROM ${TOUCHES} ORDER BY s.email, sold_at, shown_at DESC) t GROUP BY 1
+  SELECT channel, var_pop(cost), avg(cost) FROM (SELECT DISTINCT ON (email) * FROM ads ORDER BY email, shown_at) a WHERE email IN (SELECT email FROM sales) GROUP BY 1
   SELECT channel, sum(revenue) FROM (SELECT *, row_number() OVER (PARTITION BY email ORDER BY shown_at) n FROM ads) a JOIN sales s ON s.email = a.email AND sold >= shown WHERE n = 1 GROUP BY 1
   SELECT channel, sum(revenue) FROM (SELECT revenue, channel, rank() OVER (PARTITION BY sale_id ORDER BY shown DESC) n FROM sales s JOIN ads a ON a.email = s.email AND shown <= sold) t WHERE n = 1 GROUP BY 1
   SELECT channel, sum(1.0 / n), sum(revenue * (1.0 / n)), sum(revenue / n) FROM (SELECT revenue, channel, count(*) OVER (PARTITION BY sale_id) n FROM ads a JOIN sales s ON a.email = s.email AND shown <= sold) t GROUP BY 1
@@ -52,6 +54,7 @@ const EXACT = lines(`
   SELECT revenue > cost, count(*), sum(revenue) FROM sales JOIN ads USING (email) GROUP BY 1
   SELECT count(*), sum(revenue) FROM (SELECT DISTINCT sale_id, revenue FROM ${TOUCHES}) t
   SELECT least(n, 2), count(*), sum(revenue) FROM (SELECT sale_id, revenue, count(shown) n FROM sales s LEFT JOIN ads a ON a.email = s.email AND shown <= sold GROUP BY 1, 2) t GROUP BY 1
+  SELECT unseen, count(*) FROM (SELECT DISTINCT s.email, sale_id, count(ad_id) = 0 AS unseen FROM sales s LEFT JOIN ads a ON a.email = s.email GROUP BY s.email, sale_id) t GROUP BY 1
   SELECT channel, sum(lag), sum(revenue) FROM (SELECT sale_id, channel, max(revenue) revenue, min(sold - shown) lag FROM ads a JOIN sales s ON a.email = s.email AND shown <= sold GROUP BY 1, 2) t GROUP BY 1
   SELECT site, count(*), sum(price) FROM (SELECT price, site, row_number() OVER (PARTITION BY receipt_id ORDER BY seen_at DESC) n FROM ${OWN_TOUCHES}) t WHERE n = 1 GROUP BY 1
   SELECT count(*), sum(price) FROM ${BUYS} WHERE EXISTS (SELECT 1 FROM ${VIEWS} WHERE u.email = c.email AND seen_at BETWEEN paid_at - interval '7 days' AND paid_at)

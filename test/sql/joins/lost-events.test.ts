@@ -30,7 +30,7 @@ const pickedFrom = (table: string, order: string): string =>
 const numberedIn = (
   table: string,
 ): string => `SELECT kind, count(*), count(DISTINCT email), 1.0 * count(*) / count(DISTINCT email) FROM (
-  SELECT s.email, t.kind, row_number() OVER (PARTITION BY s.email ORDER BY t.at DESC) n FROM sales s JOIN ${table} t ON t.email = s.email AND t.at <= s.at) r
+  SELECT s.email, t.kind, row_number() OVER (PARTITION BY s.email, s.kind ORDER BY t.at DESC) n FROM sales s JOIN ${table} t ON t.email = s.email AND t.at <= s.at) r
   WHERE n = 1 GROUP BY 1`;
 
 test.each<[string, number, string | undefined]>([

@@ -147,6 +147,23 @@ test('in more groups it takes the bound of its count', async () => {
   expect(sums.slice(1)).toMatchObject([{ sharedFactor: 1 }, { sharedFactor: 1, length: sums[1]!.length }]);
 });
 
+const firstClaims = (keys: string): string =>
+  `(SELECT DISTINCT ON (${keys}) email, plan FROM claim ORDER BY ${keys}) c`;
+
+test.each([
+  [firstClaims('email'), 1],
+  ['(SELECT email, row_number() OVER (PARTITION BY email ORDER BY plan) n FROM claim) c', Infinity],
+  [
+    '(SELECT * FROM (SELECT email, row_number() OVER (PARTITION BY email ORDER BY plan) n FROM claim) r WHERE n = 1) c',
+    1,
+  ],
+  [firstClaims('email, plan'), Infinity],
+  [firstClaims('email, vault'), Infinity],
+])('a person adds to a count of %s at most %d', (rows, most) => {
+  const { statements } = plan(`SELECT count(*) FROM ${rows} JOIN patient USING (email)`);
+  expect(statements[0]!.aggregates[0]!.sums.at(-1)!.maxNorm).toBe(most);
+});
+
 test('a table that lies in several Vaults may have several rows of a person', async () => {
   const report = plan(byDrug('avg(hba1c)'));
   expect(report.join!.sides.map(({ needsOneVault }) => needsOneVault)).toEqual([true, true]);

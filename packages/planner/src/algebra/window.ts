@@ -56,8 +56,15 @@ export const windowed = (
 
 const KEEP_THEIR_ROWS = new Set(['filter', 'project', 'window', 'join']);
 
-/** Finds a row_number() that a filter pins to one value, and returns its partition's columns. */
-const singledOutBy = (relation: PersonRelation): readonly string[] | undefined => {
+interface SingledOut {
+  /** The relation of the window. */
+  readonly numbered: PersonRelation;
+  /** The columns of its partition. */
+  readonly partition: readonly string[];
+}
+
+/** Finds a row_number() that a filter pins to one value. */
+export const singledOutBy = (relation: PersonRelation): SingledOut | undefined => {
   const isPinnedRowNumber = ({ fn, name }: WindowFunction): boolean => {
     const set = fn === 'rowNumber' ? relation.facts.get(keyOf(column(name))) : undefined;
     return set !== undefined && set.low === set.high;
@@ -65,7 +72,8 @@ const singledOutBy = (relation: PersonRelation): readonly string[] | undefined =
   for (let below = relation; KEEP_THEIR_ROWS.has(below.operator.op); below = below.inputs[0]!) {
     const { operator } = below;
     if (operator.op !== 'window' || !operator.functions.some(isPinnedRowNumber)) continue;
-    if (operator.partition.every(({ op }) => op === 'column')) return operator.partition.flatMap(columnsIn);
+    if (operator.partition.every(({ op }) => op === 'column'))
+      return { numbered: below, partition: operator.partition.flatMap(columnsIn) };
   }
   return undefined;
 };
@@ -77,6 +85,6 @@ const singledOutBy = (relation: PersonRelation): readonly string[] | undefined =
  */
 export const asUnique = (relation: PersonRelation, keys: readonly string[] = []): PersonRelation => {
   // `fixed` is set only in a join across Vaults, where a person has a first row in each Vault.
-  const partition = relation.fixed ? undefined : singledOutBy(relation);
+  const partition = relation.fixed ? undefined : singledOutBy(relation)?.partition;
   return partition ? groupedBy(relation, [...partition, ...keys]) : relation;
 };

@@ -5,7 +5,7 @@
  */
 import type { Aggregate, Expression } from '@scs/protocol/sql';
 import { valuesOf } from '../../algebra/facts.ts';
-import { aggregate, filter, pairedWith, project, type PersonRelation } from '../../algebra/relation.ts';
+import { aggregate, filter, isPerPerson, pairedWith, project, type PersonRelation } from '../../algebra/relation.ts';
 import { isSubjectKey } from '../../algebra/tables-read.ts';
 import { and, call, column, columnsIn } from '../../algebra/value.ts';
 import { belowProjections, hasOneRowFor, readsAll } from './first-rows.ts';
@@ -71,15 +71,20 @@ const groupedMatches = (
   return project(relation, [...own, ...found]);
 };
 
+const hasTableKey = (input: PersonRelation, keys: readonly string[]): boolean =>
+  keys.some((name) => valuesOf(column(name), input.facts).type === 'key' && !isSubjectKey(input, name));
+
+/** Whether DISTINCT with a table's key removes no row, as after a GROUP BY with that key. */
+export const isDistinctAlready = (input: PersonRelation, keys: readonly string[]): boolean =>
+  hasTableKey(input, keys) && isPerPerson(input, keys.map(column));
+
 /** Gives the groups of GROUP BY with a table's key, as rows of that table. Undefined for any other grouping. */
 export const groupedByTableKey = (
   input: PersonRelation,
   keys: readonly string[],
   aggregates: readonly Aggregate[],
 ): PersonRelation | undefined => {
-  const isTableKey = (name: string): boolean =>
-    valuesOf(column(name), input.facts).type === 'key' && !isSubjectKey(input, name);
-  if (!keys.some(isTableKey)) return undefined;
+  if (!hasTableKey(input, keys)) return undefined;
   return belowProjections(input, [], (join, conditions, below) => {
     const named = keys.map((name) => ({ name, value: below(column(name)) }));
     const calls = aggregates.map((one) => overColumns(one, below));

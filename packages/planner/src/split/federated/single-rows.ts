@@ -4,8 +4,9 @@
  */
 import { remembered } from '@scs/protocol/core';
 import { isPerPerson, type PersonRelation } from '../../algebra/relation.ts';
-import { relationsIn } from '../../algebra/tables-read.ts';
+import { relationsIn, tablesUnder } from '../../algebra/tables-read.ts';
 import { columnsIn, isTrue } from '../../algebra/value.ts';
+import { singledOutBy } from '../../algebra/window.ts';
 import { hasOneSubjectEach, isUnshared } from '../../bind/join-identifier.ts';
 import type { Context, Matching } from '../../bind/scope.ts';
 
@@ -45,11 +46,27 @@ const rowsAfter = ({ operator }: PersonRelation, left: Rows, right: Rows = left)
   }
 };
 
-const isSingleWith = (singleScans: readonly PersonRelation[], whole: PersonRelation): boolean => {
+/**
+ * Whether a filter keeps one row number of a window over all of a person's rows, as DISTINCT ON (email) does. A window
+ * without a reach numbers the rows of one subject, so each subject must be a person.
+ */
+const isFirstRow = (relation: PersonRelation, { tables }: Context, matching: Matching): boolean => {
+  const found = relation.operator.op === 'filter' ? singledOutBy(relation) : undefined;
+  if (found?.partition.length !== 0) return false;
+  if (found.numbered.reach) return found.numbered.reach === 'person';
+  const read = tablesUnder([found.numbered]);
+  return tables
+    .filter(({ name }) => read.includes(name))
+    .every((table) => hasOneSubjectEach(table, matching.identifier, matching.placement));
+};
+
+/** `single` are relations that are known to have one row for each person. */
+const isSingleWith = (single: readonly PersonRelation[], whole: PersonRelation): boolean => {
   const rowsOf = remembered((relation: PersonRelation): Rows => {
     const [left, right] = relation.inputs.map((input) => rowsOf(input));
-    const rows = left ? rowsAfter(relation, left, right) : { isSingle: singleScans.includes(relation), fixed: [] };
-    return rows.isSingle || isPerPerson(relation) ? { isSingle: true, fixed: relation.columns } : rows;
+    const rows = left ? rowsAfter(relation, left, right) : { isSingle: false, fixed: [] };
+    const isSingle = rows.isSingle || single.includes(relation) || isPerPerson(relation);
+    return isSingle ? { isSingle: true, fixed: relation.columns } : rows;
   });
   return rowsOf(whole).isSingle;
 };
@@ -65,12 +82,14 @@ const isDeclaredSingle = ({ use }: PersonRelation, { tables }: Context, matching
 
 /** If so, it adds the tables on whose declaration that rests to `matching.inOneVault`. */
 export const hasOneJoinedRow = (relation: PersonRelation, context: Context, matching: Matching): boolean => {
-  const scans = relationsIn([relation]).filter(({ operator }) => operator.op === 'scan');
+  const all = relationsIn([relation]);
+  const firstRows = all.filter((one) => isFirstRow(one, context, matching));
+  const scans = all.filter(({ operator }) => operator.op === 'scan');
   let needed = scans.filter((scan) => isDeclaredSingle(scan, context, matching));
-  if (!isSingleWith(needed, relation)) return false;
+  if (!isSingleWith([...firstRows, ...needed], relation)) return false;
   for (const scan of scans) {
     const others = needed.filter((one) => one !== scan);
-    if (isSingleWith(others, relation)) needed = others;
+    if (isSingleWith([...firstRows, ...others], relation)) needed = others;
   }
   for (const { use } of needed) matching.inOneVault.add(use!.domain);
   return true;

@@ -44,7 +44,7 @@ import { unrevisedFaults } from './unrevised-faults.ts';
 import { inWholeNumbers } from './whole-numbers.ts';
 import { clippingOf, pushIntoSlice, localUse, subjectLeavesVault } from './partial-aggregate.ts';
 import { withoutWindow } from './windows.ts';
-import { groupedByTableKey } from './keyed-rows.ts';
+import { groupedByTableKey, isDistinctAlready } from './keyed-rows.ts';
 import { mergedGroups, mergingFunction, withCountsOnce, type Merge } from './merged-groups.ts';
 import { splitPair } from './split-pair.ts';
 import {
@@ -150,6 +150,7 @@ const splitAggregate = (
   const used = aggregates.filter(({ name }) => wanted.has(name));
   const ofTable = groupedByTableKey(input!, keys, used);
   if (ofTable) return splitInPlaceOf(splitter, operator, ofTable, pushdown);
+  if (used.length === 0 && isDistinctAlready(input!, keys)) return splitInPlaceOf(splitter, operator, input!, pushdown);
   const groupKeys = keys.map((name) => keyOrItsCell(name, [...afterwards, ...pushdown.keys, ...terms]));
   const merging = new Merging(input!, groupKeys);
   const merges = used.map((one) => merging.add(one));
