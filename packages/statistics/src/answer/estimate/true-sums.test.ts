@@ -100,3 +100,18 @@ test('centred sums get back what their plain sums lost', () => {
   const others = [values!.value(0) / 1e6 - 0.25, Math.sqrt(squares!.value(0) / 1e6 + 0.75 ** 2 - 0.25 ** 2)];
   expect(others).toEqual(about([2 - 0.75, 2 - 0.75], 1));
 });
+
+test("with one row each, the means show the cells' losses, so a sample's squares are not unmeasured", () => {
+  const cells = noised([1e6, 1e6], 1);
+  const sums = trueSumsOf(
+    anAggregate(
+      [aSum('people'), aSum('sum'), aSum('sum', { scale: 'square', squaresOf: 1 })],
+      [aMeasure('sampleMean', [0, 1, 2])],
+      { allowsForSpread: true },
+    ),
+    anAnswer([cells, cells, cells], { bounds: [1, 1, 1], histograms: [null, histogram] }),
+    0,
+  );
+  expect(sums[2]!.losses).toBeDefined();
+  expect(sums.map(({ isUnmeasured }) => isUnmeasured)).toEqual([undefined, undefined, undefined]);
+});

@@ -150,8 +150,10 @@ const restoreGroup = (
   const { aggregate, answer, clipped } = table;
   const members = membersWithLosses(table, group, byLeader);
   const loads = cellLoadsOf(members, aggregate, answer);
+  // A sample's squares lose the same people as its values, which are judged for both.
+  const judged = members.filter(({ sum }) => sum.squaresOf === undefined);
   // The results of release 6 lack this flag. They judge no cells, and must print unchanged.
-  const isUnmeasured = !loads && aggregate.allowsForSpread === true && members.some(mayFallOnOneCell);
+  const isUnmeasured = !loads && aggregate.allowsForSpread === true && judged.some(mayFallOnOneCell);
   const restored = new Map<number, RestoredSum>();
   for (const { index, losses, sum, released } of members) {
     const scaled = { noised: released, people: answer.sums[0]!, losses, isShared: members.length > 1 };
