@@ -18,12 +18,20 @@ export const valueOf = <T>(outcome: ExecutorOutcome<T>, vault: string): T => {
   throw new ScsError(outcome.fault.code, `${vault}: ${outcome.fault.message}`);
 };
 
-/** Returns the sum over all Vaults, or the joiner's totals. Throws ScsError. */
-export const exactNumbers = async (
+export interface VaultResult {
+  readonly vault: string;
+  readonly domain: string;
+  readonly cells: readonly bigint[];
+  /** What the Vault sends to a joiner. No contribution bound changes it. */
+  readonly rows: readonly Uint8Array[];
+}
+
+/** Reads each Vault's records. Throws ScsError. */
+export const vaultResults = async (
   { plan, vaults }: LocalTask,
   parameters?: readonly number[],
-): Promise<readonly bigint[]> => {
-  const results = [];
+): Promise<VaultResult[]> => {
+  const results: VaultResult[] = [];
   for (const { vault, domain, snapshot } of vaults) {
     const result = snapshot && valueOf(await snapshot.run(planOfVault(plan, vault), parameters), vault);
     results.push({
@@ -33,11 +41,20 @@ export const exactNumbers = async (
       rows: [result?.features ?? new Uint8Array()],
     });
   }
+  return results;
+};
+
+/** Returns the sum over all Vaults, or the joiner's totals. */
+export const addedUp = async (plan: Plan, results: readonly VaultResult[]): Promise<readonly bigint[]> => {
   const sums = addNumbers(results.map(({ cells }) => cells));
   const joined = plan.kind === 'join' ? await joinInProcess(joinPlanOf(plan), results) : [];
   // The joiner's totals replace the start of the output. The rest stays the sum over the Vaults.
   return [...joined, ...sums.slice(joined.length)];
 };
+
+/** Throws ScsError. */
+export const exactNumbers = async (task: LocalTask, parameters?: readonly number[]): Promise<readonly bigint[]> =>
+  addedUp(task.plan, await vaultResults(task, parameters));
 
 /** Equal for two Tasks with the same exact numbers. The weights of sums only divide the budget. */
 export const exactKey = ({ plan, vaults }: LocalTask): string =>

@@ -20,7 +20,7 @@ import {
 } from '@scs/client/planner';
 import type { Postgres } from '@scs/client/postgres';
 import { reportOf } from '@scs/protocol/plan';
-import { exactNumbers, valueOf, zerosOf } from './exact.ts';
+import { addedUp, valueOf, vaultResults, zerosOf, type VaultResult } from './exact.ts';
 import { resolveTask, type LocalTask, type LocalTerms } from './resolve.ts';
 
 type Totals = Pick<StatementAnswer, 'sums' | 'clipped'>;
@@ -82,15 +82,17 @@ const totalsOfVaults = async (task: LocalTask): Promise<readonly Totals[]> => {
 const totalsOfJoin = async (
   taskWith: (bounds: number[][]) => LocalTask,
   bounds: number[][],
+  earlier?: readonly VaultResult[],
 ): Promise<readonly Totals[]> => {
   const task = taskWith(bounds);
-  const answers = answersOf(task, await exactNumbers(task));
+  const results = earlier ?? (await vaultResults(task));
+  const answers = answersOf(task, await addedUp(task.plan, results));
   const clipsSomebody = ({ values }: Estimate): boolean => values[0] !== 0;
   if (!answers.some(({ scaledDown }) => scaledDown.some(clipsSomebody))) return answers;
   const wider = answers.map(({ scaledDown }, a) =>
     scaledDown.map((count, s) => bounds[a]![s]! * (clipsSomebody(count) ? BOUND_GROWTH : 1)),
   );
-  return totalsOfJoin(taskWith, wider);
+  return totalsOfJoin(taskWith, wider, results);
 };
 
 type Aggregates = PlannedStatement['aggregates'];
