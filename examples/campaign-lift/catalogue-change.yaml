@@ -4,7 +4,14 @@
 kind: catalogue
 changes:
   - kind: addDomain
-    domain: { name: brand.contact, parent: global, overlapBound: 1, description: "A brand's members, and the campaigns that they were sent or held out from." }
+    domain:
+      name: brand.contact
+      parent: global
+      overlapBound: 1
+      # A member has at most one row for each campaign, so nobody holds much of the table.
+      maxRows: 4
+      heaviest: 5
+      description: A brand's members, and the campaigns that they were sent or held out from.
 
   - kind: addCanonical
     attribute: { name: contact.campaign, domain: brand.contact, type: string, state: active, directlyQueryable: false, description: Name of the campaign. }

@@ -55,10 +55,16 @@ const expectSame = async (sql: string, catalogue = daily): Promise<number> => {
   return count;
 };
 
-test.each(JOIN_STARTERS)('J3: the starter for %s', async (kind) => {
+const YEAR = { first: '2017-01-01', last: '2017-12-31' };
+
+test.each([
+  ...JOIN_STARTERS.map((kind) => [kind, undefined] as const),
+  ['attribution', YEAR] as const,
+  ['lift', YEAR] as const,
+])('J3: the starter for %s, with the period %j', async (kind, period) => {
   const tables = tablesOf(weekly).map((table) => ({
     table,
-    vaults: MEMBERS.filter(({ domain }) => domain === table.name),
+    vaults: MEMBERS.filter(({ domain }) => domain === table.name).map((member) => ({ ...member, period })),
   }));
   expect(await expectSame(joinStarter(kind, weekly, tables), weekly)).toBeGreaterThan(0);
 });

@@ -31,6 +31,8 @@ export interface Names {
   readonly follows: (purchase: string, contact: string) => string;
   /** Set if purchases are asked by week: the first Monday of the weeks that can follow a contact, and the one after them. */
   readonly weeks: { readonly first: string; readonly end: string } | undefined;
+  /** The most contacts of one subject, if their table declares it. */
+  readonly mostContacts: number | undefined;
   /** The word for the amount in the names of results. */
   readonly spend: string;
 }
@@ -57,7 +59,7 @@ export const windowOf =
 
 /** Returns a name that the statement can't do without. Throws ScsError if the tables lack it. */
 export type Need = (
-  name: Exclude<keyof Names, 'retailers' | 'hasOneRetailer' | 'follows' | 'weeks' | 'spend'>,
+  name: Exclude<keyof Names, 'retailers' | 'hasOneRetailer' | 'follows' | 'weeks' | 'mostContacts' | 'spend'>,
 ) => string;
 
 const overlap = (need: Need, { id, purchases, profile, retailers }: Names): string[] => {
@@ -99,41 +101,78 @@ GROUP BY 1 ORDER BY 1;`,
 const EVENT_LIMIT_ADVICE = `-- Give the purchases a range of up to 64 days, or a product. Otherwise only each
 -- person's latest 16 days or times count, and the answer says how many people had more.`;
 
-const attribution = (need: Need, { id, purchases, arm, heldOut, follows }: Names): string[] => {
+type Weeks = NonNullable<Names['weeks']>;
+
+const WEEKS_ADVICE =
+  "-- The range of purchases follows from the period that the contacts' Vaults state. Keep it within 64 weeks.";
+
+const weekOf = (day: string): string => `date_trunc('week', ${day})::date`;
+
+/** Each week is one event, so a range of few weeks loses none, however often people buy. */
+const isInWeeks = (day: string, { first, end }: Weeks): string => `${day} >= '${first}' AND ${day} < '${end}'`;
+
+const followsByWeek: Names['follows'] = (purchase, contact) =>
+  `${weekOf(purchase)} - ${weekOf(contact)} BETWEEN 0 AND 7`;
+
+/** A row carries so many events unless the statement says otherwise. */
+const USUAL_EVENTS = 16;
+
+/** The joiner compares each week with each contact. Few contacts need a narrow row, even if two subjects share an address. */
+const roomOfContacts = (mostContacts = Infinity): string =>
+  2 * mostContacts < USUAL_EVENTS ? `(events => ${2 * mostContacts})` : '';
+
+const attributionWindow = ({ follows, weeks, mostContacts }: Names, day: string, contactDay: string) => {
+  if (!weeks)
+    return {
+      advice: EVENT_LIMIT_ADVICE,
+      span: `within ${WINDOW_DAYS} days of a contact`,
+      isInWindow: follows(day, contactDay),
+      andInRange: '',
+      room: '',
+    };
+  return {
+    advice: `${WEEKS_ADVICE}
+-- A purchase counts even if it came earlier in the contact's week. BETWEEN 7 AND 14 leaves that week out.`,
+    span: 'in the week of a contact and the next',
+    isInWindow: followsByWeek(day, contactDay),
+    andInRange: ` AND ${isInWeeks(day, weeks)}`,
+    room: roomOfContacts(mostContacts),
+  };
+};
+
+const attribution = (need: Need, names: Names): string[] => {
+  const { id, purchases, arm, heldOut } = names;
   const campaign = need('campaign');
   const amount = need('amount');
   const contacts = need('contacts');
   const day = need('day');
   const contactDay = need('contactDay');
-  const isInWindow = follows(`p.${day}`, `c.${contactDay}`);
+  const { advice, span, isInWindow, andInRange, room } = attributionWindow(names, `p.${day}`, `c.${contactDay}`);
   const andNotHeldOut = arm ? `\n    AND c.${arm} <> ${heldOut}` : '';
   return [
-    `${EVENT_LIMIT_ADVICE}
+    `${advice}
 -- For the first contact, leave out DESC.
--- Purchases within ${WINDOW_DAYS} days of a contact, by the campaign of the last one
+-- Purchases ${span}, by the campaign of the last one
 SELECT c.${campaign}, count(DISTINCT p.${id}) AS buyers, sum(p.${amount}) AS ${amount}
 FROM ${purchases} p
 JOIN LATERAL (
-  SELECT ${campaign} FROM ${contacts} c
+  SELECT ${campaign} FROM ${contacts}${room} c
   WHERE c.${id} = p.${id} AND ${isInWindow}${andNotHeldOut}
   ORDER BY c.${contactDay} DESC, ${campaign} LIMIT 1
 ) c ON true
-WHERE p.${amount} >= 0
+WHERE p.${amount} >= 0${andInRange}
 GROUP BY 1 ORDER BY 1;`,
   ];
 };
 
-/** Each week is one event, so a range of few weeks loses none, however often people buy. */
 const liftWindow = ({ follows, weeks }: Names, day: string) => {
   if (!weeks)
     return { advice: EVENT_LIMIT_ADVICE, span: `within ${WINDOW_DAYS} days`, condition: follows(day, 'contacted') };
-  const weekOf = (date: string): string => `date_trunc('week', ${date})::date`;
   return {
-    advice:
-      "-- The range of purchases follows from the period that the contacts' Vaults state. Keep it within 64 weeks.",
+    advice: WEEKS_ADVICE,
     span: 'in the week of its contact and the next',
-    condition: `${day} >= '${weeks.first}' AND ${day} < '${weeks.end}'
-    AND ${weekOf(day)} - ${weekOf('contacted')} BETWEEN 0 AND 7`,
+    condition: `${isInWeeks(day, weeks)}
+    AND ${followsByWeek(day, 'contacted')}`,
   };
 };
 

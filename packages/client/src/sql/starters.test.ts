@@ -48,6 +48,29 @@ test.each([
   },
 );
 
+test('an attribution over weeks carries all weeks of purchases, and says that it counts whole weeks', () => {
+  const own = joinCatalogue(7);
+  const period = { first: '2017-05-10', last: '2017-10-30' };
+  const tables = tablesOf(own).map((table) => ({ table, vaults: [{ vault: 'alder/main', period }] }));
+  const text = joinStarter('attribution', own, tables);
+  expect(text).toContain("p.day >= '2017-05-08' AND p.day < '2017-11-13'");
+  expect(text).toContain("earlier in the contact's week");
+  const { clipped } = planReport({ text, name: 'attribution' }, own, postgres).statements[0]!.aggregates[0]!;
+  expect(clipped?.partials.map(({ domain }) => domain)).toEqual([BRAND]);
+});
+
+test.each([
+  [4, '(events => 8)'],
+  [8, undefined],
+])('an attribution over weeks gives %d contacts of a subject the room %s', (maxRows, room) => {
+  const own = joinCatalogue(7);
+  const vaults = [{ vault: 'alder/main', period: { first: '2017-05-10', last: '2017-10-30' } }];
+  const tables = tablesOf(own).map((table) => ({ table: { ...table, maxRows }, vaults }));
+  const text = joinStarter('attribution', own, tables);
+  expect(/\(events => \d+\)/.exec(text)?.[0]).toBe(room);
+  expect(planReport({ text, name: 'attribution' }, own, postgres).join?.sides).toHaveLength(2);
+});
+
 test('a refusal names the tables that were tried, and the option that chooses others', () => {
   expect(() => joinStarter('lift', catalogue, known, { domain: BRAND })).toThrow(
     `The nearest fit is ${BRAND} as purchases and ${DOMAIN} as contacts. See kubectl symphony tables, and name the table of purchases with --table.`,

@@ -13,7 +13,7 @@ import { STARTER_TEMPLATES, windowOf, type Names, type Need } from './starter-te
 export const JOIN_QUESTIONS = {
   overlap: 'how many of our people others know, and who they are there',
   reach: 'how many people bought how often, each counted once over all Vaults',
-  attribution: 'purchases within 14 days of a contact, by campaign',
+  attribution: 'purchases within two weeks of a contact, by campaign',
   lift: 'what a campaign changed, against the people who were held out',
 } as const;
 export type JoinStarter = keyof typeof JOIN_QUESTIONS;
@@ -216,6 +216,7 @@ const namesOf = ({ identifier, purchases, contacts }: Roles, candidates: Candida
     heldOut: arm && quoteLiteral(arm.values!.find((value) => HELD_OUT.test(value))!),
     follows: windowOf(purchaseTimes[0], contactTimes[0]),
     weeks: weeksOf(contacts, candidates),
+    mostContacts: contacts?.table.maxRows,
     spend: isAmountMoney(candidates) ? 'spend' : 'amount',
     retailers: retailersOf(purchases),
     hasOneRetailer: purchases.vaults?.length === 1,
