@@ -22,7 +22,7 @@ export interface VaultResult {
   readonly vault: string;
   readonly domain: string;
   readonly cells: readonly bigint[];
-  /** What the Vault sends to a joiner. No contribution bound changes it. */
+  /** The rows that the Vault sends to a joiner. No contribution bound changes them. */
   readonly rows: readonly Uint8Array[];
 }
 

@@ -107,7 +107,7 @@ test.each(readdirSync(inRelease4('.')).filter((file) => /^(sql|join)-.*\.saved$/
   async (file) => {
     const { task, bundle } = decodeSavedResult(await readSavedResult(inRelease4(file)));
     const then = { ...questionOf(planOf('SELECT count(*) FROM purchase')), sqlPlan: task.spec.sqlPlan };
-    const tables = catalogueOf(bundle, decodeGenesis(readFileSync(inRelease4('genesis.bin'))));
+    const tables = catalogueOf(bundle, decodeGenesis(readFileSync(inRelease4('genesis.bin'))))!;
     const report = planReport({ text: task.spec.sql!, name: 'it' }, tables, postgres);
     expect(isCovered(then, [approval(questionOf(planToApprove(report, tables).plan!))])).toBe(true);
     const isAskable = [...formsOf(report)].some((form) => isCovered(questionOf(wholePlan(form)!), [approval(then)]));
