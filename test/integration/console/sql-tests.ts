@@ -53,7 +53,7 @@ WHERE purchase_day BETWEEN '2017-01-01' AND '2017-12-31' AND product_group = 'co
       page,
       new RegExp(`Buyers.*under 45\t${count}\t${low} to ${high}.*Sales.*Mar 2017\t\\$[\\d,]+\t`, 's'),
     );
-    await expectText(card('Sales'), /2017\ttoo few to show.*suppressed.*SELECT date_trunc/s);
+    await expectText(card('Sales'), /Suppressed: too few people.*2017\ttoo few to show.*SELECT date_trunc/s);
     await page.emulateMedia({ media: 'screen' });
     await page.getByLabel('Name of the question').fill('Coffee report');
     await activate(button(/^Save$/));
