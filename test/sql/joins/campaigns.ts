@@ -15,7 +15,8 @@ import type { LocalTask } from '@scs/trial/internal/resolve.ts';
 import { vaultsOf } from './people.ts';
 
 const catalogue = joinCatalogue();
-const [RETAILER, CLUB] = ['alder/main', 'club/main'];
+const RETAILER = 'alder/main';
+const CLUB = 'club/main';
 const NOW = new Date('2030-01-01');
 
 /** So many of the brand's members are alike. Without `spend`, the retailer does not know them. */

@@ -187,7 +187,8 @@ const mondayOf = (day: number): number => 7 * Math.floor((day + 3) / 7) - 3;
 
 /** Undefined unless both days are dates, purchases are asked by week, and all Vaults of the contacts state a short period. */
 const weeksOf = (contacts: OfferedTable | undefined, { purchaseTimes, contactTimes }: Candidates): Names['weeks'] => {
-  const [purchase, contact] = [purchaseTimes[0], contactTimes[0]];
+  const [purchase] = purchaseTimes;
+  const [contact] = contactTimes;
   if (purchase?.type !== 'date' || purchase.minimumDays !== 7 || contact?.type !== 'date' || contact.minimumDays > 7)
     return undefined;
   const days = (contacts?.vaults ?? []).flatMap(({ period }) => [period?.first, period?.last]);
