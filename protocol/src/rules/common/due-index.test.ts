@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { State } from '../../log/state.ts';
 import { Draft } from './draft.ts';
-import { addDue, earliestDue, slotTime, takeDue } from './due-index.ts';
+import { addDue, earliestDue, removeDue, slotTime, takeDue } from './due-index.ts';
 
 const times = fc.integer({ min: 0, max: 20_000_000 }).map(slotTime);
 const take = (draft: Draft, now: number): string[] => {
@@ -23,6 +23,21 @@ describe('T5: the index of what falls due', () => {
         take(draft, Infinity);
         expect([...draft.state.map.entries()]).toEqual([]);
       }),
+    ));
+
+  test('an entry that is removed never comes back, and all others do', () =>
+    fc.assert(
+      fc.property(fc.integer({ min: 1, max: 200 }), fc.array(fc.nat(200), { size: 'large' }), (count, removed) => {
+        const draft = new Draft(new State());
+        const entries = Array.from({ length: count }, (_, i) => `task/${i}`);
+        for (const entry of entries) addDue(draft, 500, entry);
+        for (const i of removed) removeDue(draft, 500, `task/${i}`);
+        const left = entries.filter((_, i) => !removed.includes(i));
+        expect(earliestDue(draft)).toBe(left.length === 0 ? undefined : 500);
+        expect(take(draft, 500).toSorted()).toEqual(left.toSorted());
+        expect([...draft.state.map.entries()]).toEqual([]);
+      }),
+      { numRuns: 25 },
     ));
 
   test('a slot with many entries is taken in chunks of 64, and no leaf holds more', () => {

@@ -1,8 +1,8 @@
 /**
  * An index of deadlines (rule T5). Deadlines are rounded up to time slots of 100 ms. A slot's
  * entries are stored in chunks of 64, and slots are found by hour and minute, so each operation
- * costs the same for ten tasks as for ten thousand. A stale entry is not removed, but skipped when
- * its slot is due.
+ * costs the same for ten tasks as for ten thousand. A state of protocol version 10 also holds stale
+ * entries, which are skipped when their slot is due.
  *
  *   index/due                 hours with slots, ascending
  *   index/due/h/<hour>        minutes with slots
@@ -88,9 +88,28 @@ const dropSlot = (draft: Draft, slot: number): void => {
   }
 };
 
-const entriesOf = (state: ReadableState, slot: string): readonly string[] => {
-  const chunks = Math.ceil(entryCount(state, slot) / CHUNK_SIZE);
-  return Array.from({ length: chunks }, (_, chunk) => state.get('index', chunkIndex(slot, chunk)) ?? []).flat();
+const chunksOf = (state: ReadableState, slot: number | string): (readonly string[])[] => {
+  const length = Math.ceil(entryCount(state, slot) / CHUNK_SIZE);
+  return Array.from({ length }, (_, chunk) => state.must('index', chunkIndex(slot, chunk)));
+};
+
+/** Does nothing if the slot lacks the entry. The slot's last entry takes its place, so that the chunks stay full. */
+export const removeDue = (draft: Draft, timeMs: number, entry: string): void => {
+  const slot = timeMs / SLOT_MS;
+  const chunks = chunksOf(draft, slot);
+  const holder = chunks.findIndex((chunk) => chunk.includes(entry));
+  if (holder < 0) return;
+  const last = chunks.length - 1;
+  const moved = chunks[last]!.at(-1)!;
+  chunks[holder] = chunks[holder]!.with(chunks[holder]!.indexOf(entry), moved);
+  chunks[last] = chunks[last]!.slice(0, -1);
+  for (const chunk of new Set([holder, last])) {
+    if (chunks[chunk]!.length === 0) draft.drop('index', chunkIndex(slot, chunk));
+    else draft.put('index', chunkIndex(slot, chunk), chunks[chunk]!);
+  }
+  const count = entryCount(draft, slot) - 1;
+  if (count === 0) dropSlot(draft, slot);
+  else draft.put('index', countIndex(slot), [String(count)]);
 };
 
 /**
@@ -103,7 +122,7 @@ export const dueBefore = (state: ReadableState, end: number): readonly string[] 
   const hours = membersBeforeEnd(HOURS_INDEX, SLOTS_PER_HOUR);
   const minutes = hours.flatMap((hour) => membersBeforeEnd(minutesIndex(hour), SLOTS_PER_MINUTE));
   const slots = minutes.flatMap((minute) => membersBeforeEnd(slotsIndex(minute), 1));
-  return slots.flatMap((slot) => entriesOf(state, slot));
+  return slots.flatMap((slot) => chunksOf(state, slot).flat());
 };
 
 /** Takes one chunk (at most 64 entries) of the earliest slot if it is due at `now`. */

@@ -4,6 +4,7 @@ import { aGenesis, aPolicy, GENESIS_TIME } from '../../testing/genesis.ts';
 import { genesisDigest } from '../../governance/genesis.ts';
 import { aTask } from '../../testing/task.ts';
 import { World } from '../../testing/world.ts';
+import { dueBefore } from './due-index.ts';
 import { deadlineOf, isTerminal, canTransition, transitioned } from './lifecycle.ts';
 
 describe('T2, T3: the table of transitions', () => {
@@ -49,6 +50,17 @@ test('moved throws on a move that the table does not list, and writes history wi
 });
 
 describe('T5: deadlines', () => {
+  test.each([
+    ['dispatched', 1],
+    ['awaiting_settlement', 1],
+    ['completed', 0],
+  ] as const)('a task that is %s has %i deadlines, because each costs a block', (state, count) => {
+    const world = World.ready();
+    const uid = world.submit(aTask());
+    world.runTo(uid, state);
+    expect(dueBefore(world.state, Infinity).filter((entry) => entry === `task/${uid}`)).toHaveLength(count);
+  });
+
   const final = GENESIS_TIME + 30_000;
   test.each`
     state                    | ends

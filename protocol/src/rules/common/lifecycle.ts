@@ -12,7 +12,7 @@ import type { TaskRecord, VaultPart } from '../../task/task-record.ts';
 import type { TaskIn } from '../../task/task-stages.ts';
 import { policyOf, type RuleContext } from './context.ts';
 import type { Draft } from './draft.ts';
-import { addDue, slotTime } from './due-index.ts';
+import { addDue, removeDue, slotTime } from './due-index.ts';
 import { withoutAttestations } from './enclave-record.ts';
 
 export const transitions = {
@@ -77,11 +77,14 @@ export const transitioned = <S extends TaskState>(
   };
 };
 
-/** Stores the task, and adds a live task's new deadline to the due index. */
+/** Stores the task, and moves it in the due index. A deadline that stayed there would cost a block for nothing. */
 export const saveTask = (draft: Draft, task: TaskRecord): void => {
   const before = draft.get('task', task.uid);
   draft.put('task', task.uid, task);
-  if (!isTerminal(task.state) && before?.deadline !== task.deadline) addDue(draft, task.deadline, `task/${task.uid}`);
+  const hasMoved = before?.deadline !== task.deadline;
+  const hasEnded = isTerminal(task.state);
+  if (before && (hasMoved || hasEnded)) removeDue(draft, before.deadline, `task/${task.uid}`);
+  if (hasMoved && !hasEnded) addDue(draft, task.deadline, `task/${task.uid}`);
 };
 
 export const withPart = <Task extends TaskRecord>(task: Task, part: VaultPart, next: VaultPart): Task => ({
