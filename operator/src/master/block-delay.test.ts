@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { vaultNames } from '@scs/protocol/testing/genesis.ts';
-import { answerCommand, releaseCommand, sliceReadyCommand } from '@scs/protocol/testing/statements.ts';
+import { answerCommand, readyCommand, releaseCommand, sliceReadyCommand } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { awaitsMore } from './block-delay.ts';
@@ -24,6 +24,20 @@ test('an answer does not wait for Vaults whose answers are decided', () => {
   const [last] = answers(world, uid);
   world.answer(uid, vaultNames.slice(1));
   expect(awaitsMore(world.state, [last!])).toBe(false);
+});
+
+test("enclaves wait for each other and for the aggregator's", () => {
+  const world = World.ready();
+  const uid = asked(world, 'starting');
+  world.answer(uid);
+  const slices = vaultNames.map((vault) => sliceReadyCommand(world, world.task(uid), vault));
+  const { address, name } = world.aggregator(uid);
+  const aggregator = readyCommand(world, world.task(uid), 'aggregator', address, name);
+  expect(awaitsMore(world.state, slices)).toBe(true);
+  expect(awaitsMore(world.state, [aggregator, ...slices.slice(1)])).toBe(true);
+  expect(awaitsMore(world.state, [aggregator, ...slices])).toBe(false);
+  world.ready(uid);
+  expect(awaitsMore(world.state, [aggregator])).toBe(false);
 });
 
 test('releases wait for each other, but not beside an enclave that is ready', () => {
