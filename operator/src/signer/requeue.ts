@@ -8,7 +8,7 @@ import type { Progress } from './progress.ts';
 /** Checking a running Task is cheap, and planning is not. */
 const CHECKING_PAUSE = { minMs: 100, maxMs: 15_000, ageDivisor: 100 };
 const PLANNING_PAUSE = { minMs: 2_000, maxMs: 300_000, ageDivisor: 10 };
-/** A watch reports each change of such a run. Its checks would fill the queue, in which a finished answer then waits. */
+/** Watches report each change of such a run and of its answer. Checks would fill the queue, in which others then wait. */
 const WATCHED_PAUSE = { minMs: 60_000, maxMs: 300_000, ageDivisor: 10 };
 
 /** The signed Tasks of an applied one. */
@@ -18,9 +18,9 @@ interface Runs {
 }
 
 /** The pause before the next reconcile, which grows with the time since anything happened. */
-const pauseMs = ({ isRunning }: Progress, { areWatched }: Runs, ageMs: number): number => {
-  const whileRunning = areWatched ? WATCHED_PAUSE : CHECKING_PAUSE;
-  const { minMs, maxMs, ageDivisor } = isRunning ? whileRunning : PLANNING_PAUSE;
+const pauseMs = ({ phase, isRunning }: Progress, { areWatched }: Runs, ageMs: number): number => {
+  const whenPolled = isRunning ? CHECKING_PAUSE : PLANNING_PAUSE;
+  const { minMs, maxMs, ageDivisor } = areWatched && (isRunning || phase === 'Ready') ? WATCHED_PAUSE : whenPolled;
   return Math.min(maxMs, minMs + ageMs / ageDivisor);
 };
 

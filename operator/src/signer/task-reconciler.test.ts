@@ -240,7 +240,6 @@ test('events tell each new reason and the codes of warnings, and the log tells e
   signer.masters.show(PROVISIONAL);
   await signer.reconcile();
   expect(signer.events.map(({ type, reason }) => `${type} ${reason}`)).toEqual([
-    'Normal Planning',
     'Normal Submitted',
     'Normal Answered',
     'Warning BudgetExhausted',
@@ -249,7 +248,7 @@ test('events tell each new reason and the codes of warnings, and the log tells e
   ]);
   for (const event of signer.events)
     expect(event).toMatchObject({ action: 'Ask', regarding: { metadata: { name: 'buyers' } } });
-  expect(signer.events[4]?.note).toBe('a, b. Read signer.warnings in result.json of Secret buyers-result.');
+  expect(signer.events[3]?.note).toBe('a, b. Read signer.warnings in result.json of Secret buyers-result.');
   expect(signer.logger.lines).toMatchObject([
     { message: 'signed a Task', fields: { task: 'buyers', maxFee: '1', epsilon: '0.5' } },
   ]);
@@ -385,6 +384,7 @@ describe('the next reconcile', () => {
 
   test.each<[string, TaskStatus, Error | undefined, number]>([
     ['is left to the watch while it runs', RUNNING, undefined, 60_000],
+    ['is left to the watches once it is answered', PROVISIONAL, undefined, 60_000],
     ['comes soon if its result is not delivered', PROVISIONAL, FORBIDDEN, 2_000],
   ])('of a watched run %s', async (_, status, refusal, requeueAfterMs) => {
     const signer = new TestSigner();

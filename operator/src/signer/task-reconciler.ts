@@ -110,7 +110,8 @@ const updateStatus = async (
   const warning = status.share?.warning;
   // The warning has its own event, which repeats of it would bury.
   const note = status.message!.replace(warning ?? '', '').trimEnd();
-  if (progress.reason !== task.status?.reason) record(progress.phase === 'Stalled', progress.reason, note);
+  const isNews = progress !== PLANNING && progress.reason !== task.status?.reason;
+  if (isNews) record(progress.phase === 'Stalled', progress.reason, note);
   if (warning !== undefined && warning !== task.status?.share?.warning) record(true, 'ShareAtRisk', warning);
   return status;
 };

@@ -1,8 +1,8 @@
-/** A master that is catching up publishes nothing of its state (rules N6, N7). */
+/** When a master publishes its state (rules N6, N7). */
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { committeeOf } from '@scs/protocol/log';
-import { SUBMITTED_BY, type TaskStatus } from '@scs/protocol/resources';
+import { QUESTION_LABEL, SUBMITTED_BY, type TaskStatus } from '@scs/protocol/resources';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
@@ -12,7 +12,7 @@ import { MemoryCluster } from '../../kube/testing/memory-cluster.ts';
 import { Projector, type ProjectorOptions } from './projector.ts';
 
 /** The primary's log has the Task `running`, and lacks the Task `new`. */
-const catchingUp = () => {
+const catchingUp = (labels = {}) => {
   const world = World.ready();
   const tasks = ['running', 'new'].map((name) => aTask().named(name).signed(world.genesis));
   world.runTo(world.submit(tasks[0]!), 'dispatched');
@@ -22,7 +22,7 @@ const catchingUp = () => {
       uid,
       {
         kind: 'Task',
-        metadata: { uid, namespace, name, creationTimestamp, annotations: { [SUBMITTED_BY]: user } },
+        metadata: { uid, namespace, name, creationTimestamp, labels, annotations: { [SUBMITTED_BY]: user } },
         spec,
       },
     ]),
@@ -61,8 +61,26 @@ const catchingUp = () => {
     await turn();
     return written;
   };
-  return { writtenAfter };
+  /** Whether the running Task has a status so long after its change. */
+  const isShownAfter = async (ms: number) => {
+    standing.isCurrent = true;
+    projector.taskChanged({ type: 'added', object: objects.get(tasks[0]!.uid)! } as never);
+    clock.advance(ms);
+    await turn();
+    return 'Task/running' in written;
+  };
+  return { writtenAfter, isShownAfter };
 };
+
+test.each([
+  [{}, 0, true],
+  [{ [QUESTION_LABEL]: 'id' }, 2_900, false],
+  [{ [QUESTION_LABEL]: 'id' }, 3_000, true],
+])("only a signer's run waits for its first status: %j after %i ms", async (labels, ms, isShown) => {
+  const { isShownAfter } = catchingUp(labels);
+  await turn();
+  expect(await isShownAfter(ms)).toBe(isShown);
+});
 
 test('it holds all writes, and makes them once it has caught up', async () => {
   const { writtenAfter } = catchingUp();

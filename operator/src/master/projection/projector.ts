@@ -7,6 +7,7 @@
  * key's object. Finished tasks leave the work queue, and wait in the cheaper `ResyncQueue`.
  */
 import type { Genesis } from '@scs/protocol/governance';
+import { QUESTION_LABEL } from '@scs/protocol/resources';
 import { isTerminal, policyOf } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
 import type { Logger } from '@scs/runtime';
@@ -69,7 +70,9 @@ const hasSpecAndLabels = (found: ProjectedObject, { spec, labels = {} }: Desired
 const COALESCE_MS = 500;
 /** A task's intermediate steps are batched and written at this interval. */
 const STEPS_MS = 1_000;
-/** Under a backlog both intervals are this many times as long. */
+/** A signer copies each status of its run into another Task. Most runs have their result sooner, and need none. */
+const SIGNER_STEPS_MS = 3_000;
+/** Under a backlog these intervals are this many times as long. */
 const BACKLOG_FACTOR = 4;
 const FOLLOW_MS = 4_000;
 
@@ -180,14 +183,18 @@ export class Projector {
   }
   #enqueueTask(uid: string): void {
     this.#resync.delete(`task/${uid}`);
-    this.#queue.addAfter(`task/${uid}`, this.#writeDelayMs(this.#isUrgent(uid) ? 0 : STEPS_MS));
+    const stepsMs = this.#isOfSigner(uid) ? SIGNER_STEPS_MS : STEPS_MS;
+    this.#queue.addAfter(`task/${uid}`, this.#writeDelayMs(this.#isUrgent(uid) ? 0 : stepsMs));
+  }
+  #isOfSigner(uid: string): boolean {
+    return this.#options.tasks().byUid(uid)?.metadata.labels?.[QUESTION_LABEL] !== undefined;
   }
   /** Returns whether the task's start, result or end is waiting to be shown. */
   #isUrgent(uid: string): boolean {
     const record = this.#options.log.state().get('task', uid);
     const shown = this.#options.tasks().byUid(uid)?.status;
-    if (!record || !shown?.state) return true;
-    const hasUnshownResult = record.sealedResult !== undefined && !shown.result;
+    if (!record || (!shown?.state && !this.#isOfSigner(uid))) return true;
+    const hasUnshownResult = record.sealedResult !== undefined && !shown?.result;
     return isTerminal(record.state) || hasUnshownResult;
   }
   /** Returns whether the object's proof is for the latest decided record. */
@@ -243,10 +250,10 @@ export class Projector {
   #enqueue(key: ProjectionKey): void {
     this.#queue.addAfter(key, this.#writeDelayMs(0));
   }
-  /** The delay before a write. The primary waits `primaryMs`, or longer under a backlog. */
-  #writeDelayMs(primaryMs: number): number {
-    if (!this.#writesFirst()) return this.#followMs * (1 + this.#random());
-    return this.#backlog.size() > 0 ? BACKLOG_FACTOR * primaryMs : primaryMs;
+  /** The delay before a write. The primary waits `usualMs`, or longer under a backlog. Followers come after it. */
+  #writeDelayMs(usualMs: number): number {
+    const primaryMs = this.#backlog.size() > 0 ? BACKLOG_FACTOR * usualMs : usualMs;
+    return this.#writesFirst() ? primaryMs : primaryMs + this.#followMs * (1 + this.#random());
   }
 
   #sources(): ProjectionSources {

@@ -183,6 +183,16 @@ test('a Task is not ready while a quota refuses its result', async () => {
   expect(readinessOf(server.task()?.status)).toBe('Ready Verified');
 });
 
+test.each([true, false])("a Task's steps are events unless it is a signer's: %s", async (isOfSigner) => {
+  const { server, cluster, look, cancel, events } = scenario({ until: 'dispatched' });
+  const { metadata, ...task } = server.task()!;
+  if (isOfSigner) cluster.put({ ...task, metadata: { ...metadata, labels: { [QUESTION_LABEL]: 'id' } } });
+  await look();
+  cancel();
+  await look();
+  expect(events.map(({ reason }) => reason)).toEqual([...(isOfSigner ? [] : ['Accepted', 'Dispatched']), 'Cancelled']);
+});
+
 test.each([true, false])("a cancelled Task leaves a proof only if it is a signer's: %s", async (isOfSigner) => {
   const { server, cluster, look, cancel } = scenario({ until: 'dispatched' });
   const { metadata, ...task } = server.task()!;

@@ -186,7 +186,10 @@ export class TaskReconciler {
     return notAdmitting(sender) ?? { reason: 'WaitingForMasters', message: 'The masters have not decided on it yet.' };
   }
 
-  /** Records an event for each new transition, except for transient states that have passed. */
+  /**
+   * Records an event for each new transition, except for transient states that have passed. A signer's run gets only
+   * warnings, because its user reads the events of the applied Task.
+   */
   #recordEvents(object: TaskObject, { uid }: TaskRecord, status: TaskStatus): void {
     const history = status.history ?? [];
     const reported = Math.max(object.status?.history?.length ?? 0, this.#reportedCounts.get(uid) ?? 0);
@@ -194,9 +197,11 @@ export class TaskReconciler {
     for (const { state, height, reason } of history.slice(reported)) {
       if (TRANSIENT_STATES.has(state) && state !== status.state) continue;
       const hasFailed = state === 'rejected' || state === 'timed_out';
+      const isWarning = hasFailed || state === 'challenged';
+      if (!isWarning && object.metadata.labels?.[QUESTION_LABEL] !== undefined) continue;
       this.#options.events.record({
         regarding: { ...object, apiVersion: API_VERSION, kind: 'Task' },
-        type: hasFailed || state === 'challenged' ? 'Warning' : 'Normal',
+        type: isWarning ? 'Warning' : 'Normal',
         reason: reason ?? pascalCase(state),
         action: 'Decide',
         note: hasFailed ? (status.message ?? state) : `${state} at height ${height}`,

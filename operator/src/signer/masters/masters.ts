@@ -1,5 +1,5 @@
 /** The reconciler's port to the masters' cluster, and to the submitter's keys. */
-import { rulesInForce } from '@scs/client/cluster';
+import { certifiedPolicy } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
 import { importCountsOf, readImportCounts, type ImportCount } from '@scs/client/results';
 import type { TaskProof } from '@scs/client/tasks';
@@ -59,8 +59,8 @@ export interface Masters {
 /** An answer is delivered even if the budget can't be read. */
 const budgetAfter = async (group: GroupClient, { spec, plan, parts }: TaskRecord): Promise<Budget | undefined> => {
   try {
-    const { policy, isCurrent } = await rulesInForce(group.settings, group.genesis);
-    return isCurrent ? await readBudget(group, spec, { plan: plan!, policy }, parts) : undefined;
+    const { policy } = await certifiedPolicy(group.settings, group.genesis);
+    return await readBudget(group, spec, { plan: plan!, policy }, parts);
   } catch (error) {
     if (error instanceof ScsError) return undefined;
     throw error;
