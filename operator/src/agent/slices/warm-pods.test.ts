@@ -209,6 +209,24 @@ test('a line gets more pods; a pod that does not answer goes', async () => {
   expect(pods()).toHaveLength(1);
 });
 
+test('the pods of a burst go six minutes after it', async () => {
+  const { warm, pods, time } = setUp();
+  time.now = 10_000;
+  await warm.reconcile('shoppers', never);
+  for (const task of ['u1', 'u2', 'u3']) await warm.take(sliceOf(task), never);
+  await warm.reconcile('shoppers', never);
+  for (const task of ['u1', 'u2', 'u3']) {
+    await warm.take(sliceOf(task), never);
+    await done(warm, task);
+  }
+  const podsAfter = async (minutes: number) => {
+    time.now += minutes * 60_000;
+    await warm.reconcile('shoppers', never);
+    return pods().length;
+  };
+  expect([await podsAfter(4), await podsAfter(2)]).toEqual([2, 1]);
+});
+
 test('an idle pod is kept for the first in line, who is told', async () => {
   const { warm, turns } = setUp();
   await warm.reconcile('shoppers', never);

@@ -57,7 +57,7 @@ const WHILE_CHECKING_MS = 10_000;
 /** If no warm pod is ready by then, the task gets a dedicated pod, whose Slice shows the cause. */
 const STARTS_WITHIN_MS = 60_000;
 /** How long a pool that has grown keeps its size. */
-const SCALE_DOWN_AFTER_MS = 10 * 60_000;
+const SCALE_DOWN_AFTER_MS = 5 * 60_000;
 /** The pace of a line is measured over this many tasks at most. */
 const MAX_MOVES = 256;
 /** An older pod is replaced, which ends whatever its tasks left in its processes' memory. */
