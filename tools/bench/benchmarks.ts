@@ -25,9 +25,9 @@ export const BENCHMARKS: readonly Benchmark[] = [
     name: 'applied',
     summary: 'unsigned Tasks of SQL, from apply to their Secrets, alone and many at once',
     needs: 'cluster',
-    full: { tasks: [1, 60] },
-    quick: { tasks: [2] },
-    run: async ({ tasks }, attach) => (await import('./applied.ts')).applied(tasks, attach),
+    full: { runs: 3, tasks: 60 },
+    quick: { runs: 1, tasks: 2 },
+    run: async (size, attach) => (await import('./applied.ts')).applied(size, attach),
   }),
   benchmark({
     name: 'burst',

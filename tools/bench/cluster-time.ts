@@ -8,6 +8,7 @@ import { recordedProcesses } from '../cluster/daemon.ts';
 import { statOf } from './processes.ts';
 
 export const PROGRAMS = [
+  'signer',
   'masters',
   'Vaults',
   'enclaves',
@@ -21,6 +22,7 @@ type Program = (typeof PROGRAMS)[number];
 export type ClusterTime = ReadonlyMap<Program, number>;
 
 const POD_NAMES: readonly (readonly [RegExp, Program])[] = [
+  [/^scs-signer/, 'signer'],
   [/^scs-master/, 'masters'],
   [/^vault-/, 'Vaults'],
   [/^scs-agent/, 'agents'],
