@@ -584,9 +584,6 @@ topics:
       ProgramNotAllowed:
         cause: The Vault does not allow the Task's module.
         fix: Ask the owner to add it to `spec.programs`.
-      ProtocolVersionOld:
-        cause: The command needs a later protocol version than the group runs.
-        fix: Ask the masters to [step up](operate/upgrading.md#step-up-from-a-version-below-10).
       FeaturesUnknown:
         cause: The Vault lacks the [kept features](guides/compute.md#kept-features) that the Task reads.
         fix: Compute them again.
@@ -755,17 +752,18 @@ topics:
         cause: The file does not hold a model in the expected form.
         fix: Save the model again from its result.
       LabelsMissing:
-        cause: Most subjects do not match `label.known`.
+        cause: In a saved model of a removed kind of training, most subjects had no label.
         fix: Score only subjects like those with a label.
       LabelConstant:
         cause: Noise alone explains the count of the rarer label or of the events.
         fix: Change the outcome, or raise the budget.
       FeatureConstant:
-        cause: A feature varies no more than the noise does.
-        fix: Remove it, or change its range.
+        cause: In a saved model of a removed kind of training, a feature varies no more than the noise does.
+        fix: Train [a predictor](guides/training.md) without it.
       LabelLeaks:
-        cause: A feature almost equals the label, or the AUC is above 0.98.
-        fix: Remove features that are not known before the label is.
+        cause: |-
+          In a saved model of a removed kind of training, a feature almost equals the label, or the AUC is above 0.98.
+        fix: Train [a predictor](guides/training.md) on columns that are known before the label is.
       ProgramRefused:
         cause: |-
           The WebAssembly module breaks a rule of the sandbox, is not the one that the Task names, or would run too
@@ -1400,6 +1398,7 @@ topics:
           The Vault keeps serving.
         fix: |-
           The message says which of these it is:
+          - A source's legal basis misses people. Run `vault import --grant` with the files that the message means.
           - The read of all rows was refused, with a code of [SourceFailed](#sourcefailed). Fix the rows or the mapping,
             and run `vault sources --compare`. For a source that can't be read whole, set
             `schedule.compareAfterHours: 0`.
@@ -2226,6 +2225,9 @@ topics:
       ChangeInvalid:
         cause: The change does not fit the policy, catalogue or members in force.
         fix: Fix the reason in the message, and propose again.
+      ProtocolVersionOld:
+        cause: The command needs a later protocol version than the group runs.
+        fix: Ask the masters to [step up](operate/upgrading.md#step-up-from-a-version-below-10).
       NotAgreed:
         cause: |-
           A master has not announced that protocol version, or too few enterprises report an attribute that is to be
