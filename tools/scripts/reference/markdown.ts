@@ -1,4 +1,5 @@
 /** The pieces of GitHub's Markdown that the reference pages are made of. */
+import { wrapped } from '../../../protocol/scripts/wrapped.ts';
 
 export const code = (text: string): string => `\`${text}\``;
 
@@ -28,6 +29,9 @@ export const link = (text: string, heading: string): string =>
     .toLowerCase()
     .replaceAll(/[^\w -]/g, '')
     .replaceAll(' ', '-')})`;
+
+export const bulletList = (items: readonly string[]): string =>
+  items.map((item) => `- ${wrapped(item).replaceAll('\n', '\n  ')}`).join('\n');
 
 export const table = (header: readonly string[], rows: readonly (readonly string[])[]): string =>
   [header, header.map(() => '---'), ...rows]

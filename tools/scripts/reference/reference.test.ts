@@ -42,3 +42,22 @@ test('a flag of many commands is described once, unless a command gives it anoth
   expect(text.match(/a manifest|a log/g)).toEqual(['a manifest', 'a log']);
   expect(text.match(/\(#common-flags\): `--file`\./g)).toHaveLength(15);
 });
+
+test('a flag of a few commands is described under the first, to which the others link', () => {
+  const commands = ['first', 'second', 'third'].map((word) => ({ ...aCommand('a manifest'), words: [word] }));
+  const text = commandsPage(commands);
+  expect(text.match(/^## [a-z]+|a manifest|As in .*/gm)).toEqual([
+    '## first',
+    'a manifest',
+    '## second',
+    'As in [`first`](#first): `--file`.',
+    '## third',
+    'As in [`first`](#first): `--file`.',
+  ]);
+});
+
+test('a field of many statuses is described once', () => {
+  const text = read('resources.md');
+  expect(text.match(/Height of the decided block that it shows/g)).toHaveLength(1);
+  expect(text).toContain('(#common-fields-of-a-status): `observedGeneration`, `height`');
+});

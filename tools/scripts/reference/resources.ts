@@ -1,7 +1,7 @@
 /** The reference of the custom resources, made from the schemas that the API server is given. */
 import { wrapped } from '../../../protocol/scripts/wrapped.ts';
 import { GROUP, rootSchema, VERSION, type Definition, type Schema } from '@scs/protocol/resources';
-import { code, link, page, prose, table, withFullStop } from './markdown.ts';
+import { bulletList, code, link, page, prose, table, withFullStop } from './markdown.ts';
 
 /** Patterns that many fields share are shown by name, and explained once. */
 const FORMATS: readonly { name: string; maxLength?: number; pattern: string; meaning: string }[] = [
@@ -21,6 +21,10 @@ const FORMATS: readonly { name: string; maxLength?: number; pattern: string; mea
     meaning: '32 bytes in lowercase hexadecimal: a digest or a key.',
   },
 ];
+
+const COMMON_STATUS = 'Common fields of a status';
+/** A field that the statuses of so many kinds share is described once. */
+const MIN_COMMON_USES = 4;
 
 /** The heading under which each object was first described, by its shape. */
 type Headings = Map<string, string>;
@@ -130,11 +134,30 @@ const newSections = (kind: string, path: string, schema: Schema, headings: Headi
   return [{ heading, schema }, ...below];
 };
 
-const objectBlocks = (schema: Schema, names: readonly string[], headings: Headings): string[] => {
-  const rows = names.map((name) => fieldRow(schema, name, headings));
-  const blocks = [table(['Field', 'Type', 'Description'], rows)];
-  const rules = rulesOf(schema).map((rule) => `- ${wrapped(rule).replaceAll('\n', '\n  ')}`);
-  if (rules.length > 0) blocks.push('Rules:', rules.join('\n'));
+/** The name and the parent of each common field, by `fieldKeyOf`. */
+type CommonFields = ReadonlyMap<string, { readonly name: string; readonly status: Schema }>;
+
+const fieldKeyOf = (parent: Schema, name: string): string =>
+  JSON.stringify([name, parent.properties![name], parent.required?.includes(name) ?? false]);
+
+const commonFieldsOf = (definitions: readonly Definition[]): CommonFields => {
+  const statuses = definitions.map((definition) => rootSchema(definition).properties!['status']!);
+  const fields = statuses.flatMap((status) => Object.keys(status.properties!).map((name) => ({ name, status })));
+  const usesByKey = Map.groupBy(fields, ({ name, status }) => fieldKeyOf(status, name));
+  const common = [...usesByKey].filter(([, uses]) => uses.length >= MIN_COMMON_USES);
+  return new Map(common.map(([key, uses]) => [key, uses[0]!]));
+};
+
+const fieldTable = (rows: readonly string[][]): string => table(['Field', 'Type', 'Description'], rows);
+
+const objectBlocks = (schema: Schema, names: readonly string[], headings: Headings, common: CommonFields): string[] => {
+  const isCommon = (name: string): boolean => common.has(fieldKeyOf(schema, name));
+  const rows = names.filter((name) => !isCommon(name)).map((name) => fieldRow(schema, name, headings));
+  const commonNames = names.filter(isCommon).map(code);
+  const blocks = rows.length > 0 ? [fieldTable(rows)] : [];
+  if (commonNames.length > 0) blocks.push(`${link('Common fields', COMMON_STATUS)}: ${commonNames.join(', ')}.`);
+  const rules = rulesOf(schema);
+  if (rules.length > 0) blocks.push('Rules:', bulletList(rules));
   return blocks;
 };
 
@@ -147,7 +170,7 @@ const columnsSentence = ({ plural, shortNames, columns }: Definition): string =>
   return `${command} shows the columns ${names.join(', ')}.`;
 };
 
-const resourceBlocks = (definition: Definition, headings: Headings): string[] => {
+const resourceBlocks = (definition: Definition, headings: Headings, common: CommonFields): string[] => {
   const { kind, description } = definition;
   const root = rootSchema(definition);
   const parts = ['spec', 'status'];
@@ -156,16 +179,17 @@ const resourceBlocks = (definition: Definition, headings: Headings): string[] =>
     `## ${kind}`,
     wrapped(prose(description)),
     wrapped(columnsSentence(definition)),
-    ...objectBlocks(root, parts, headings),
+    ...objectBlocks(root, parts, headings, common),
     ...sections.flatMap(({ heading, schema }) => [
       `### ${heading}`,
-      ...objectBlocks(schema, Object.keys(schema.properties!), headings),
+      ...objectBlocks(schema, Object.keys(schema.properties!), headings, common),
     ]),
   ];
 };
 
 export const resourcesPage = (definitions: readonly Definition[]): string => {
   const headings: Headings = new Map();
+  const common = commonFieldsOf(definitions);
   const apiVersion = code(`${GROUP}/${VERSION}`);
   return page('protocol/src/resources', [
     '# Custom resources',
@@ -182,7 +206,9 @@ export const resourcesPage = (definitions: readonly Definition[]): string => {
     'Each object has a table of its fields, and an object that occurs in several places is described once.\n' +
       'A field is optional unless it is marked as required. The API server refuses a manifest that breaks a\n' +
       'listed constraint; a rule is shown as the message of that refusal.',
-    ...definitions.flatMap((definition) => resourceBlocks(definition, headings)),
+    ...definitions.flatMap((definition) => resourceBlocks(definition, headings, common)),
+    `## ${COMMON_STATUS}`,
+    fieldTable([...common.values()].map(({ name, status }) => fieldRow(status, name, headings))),
     '## Formats',
     table(
       ['Format', 'Meaning', 'Pattern'],
