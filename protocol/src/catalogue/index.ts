@@ -60,6 +60,9 @@ export {
   ColumnDefinition,
   FieldDefinition,
   IdentifierDefinition,
+  MAX_TABLE_COLUMNS,
+  MAX_TABLE_FIELDS,
+  MAX_TABLE_IDENTIFIERS,
   ROOT_DOMAIN,
   TableDefinition,
 } from './tables/definition.ts';

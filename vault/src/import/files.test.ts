@@ -99,9 +99,13 @@ if (LONG_RUN)
     }
   });
 
-test.each(['code', '"a quoted name"'])('a header of 100,000 names such as %s is not counted in part', async (name) => {
+test.each([
+  ['code', 'it has more than 16384 columns'],
+  ['the name of a long question', 'its line of names has more than 262144 bytes'],
+  ['"a quoted name"', 'its line of names has more than 262144 bytes'],
+])('a header of 100,000 names such as %s is not counted in part', async (name, said) => {
   const path = await put('wide.csv', `who${`,${name}`.repeat(100_000)}\nann\n`);
-  await expect(csvLayout(path, [])).rejects.toThrow('its line of names has more than 262144 bytes');
+  await expect(csvLayout(path, [])).rejects.toThrow(said);
 });
 
 test('markers are missing values, and the report says what was changed', async () => {

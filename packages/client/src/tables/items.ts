@@ -58,7 +58,9 @@ class ItemBuilder {
       const entries = new Map<string, Item>();
       for (const { key, value } of node.items) {
         const name = String(isScalar(key) ? key.value : key);
-        entries.set(name, this.itemOf(value, this.lineOf(key, line)));
+        const keyLine = this.lineOf(key, line);
+        if (entries.has(name)) this.faults.push(new LineFault({ line: keyLine }, 'this name is there twice; keep one'));
+        entries.set(name, this.itemOf(value, keyLine));
       }
       return { line, kind: 'map', entries };
     }
@@ -81,14 +83,12 @@ const parseDocuments = (text: string): Documents => {
   const sizeFault = yamlSizeFault(text);
   if (sizeFault) return { documents: [], faults: [new LineFault({ line: 1 }, `the file ${sizeFault}`)] };
   const lines = new LineCounter();
-  const options = { schema: 'failsafe', lineCounter: lines, prettyErrors: false };
+  // The parser's own search for repeated keys compares each pair, and would take minutes for a very wide table.
+  const options = { schema: 'failsafe', lineCounter: lines, prettyErrors: false, uniqueKeys: false };
   const parsed = [...parseAllDocuments(text.replace(LONE_CARRIAGE_RETURN, '\n'), options)];
   const syntaxFaults = parsed
     .flatMap(({ errors }) => errors)
-    .map(({ pos, code, message }) => {
-      const problem = code === 'DUPLICATE_KEY' ? 'this name is there twice; keep one' : `this is not YAML: ${message}`;
-      return new LineFault(lines.linePos(pos[0]), problem);
-    });
+    .map(({ pos, message }) => new LineFault(lines.linePos(pos[0]), `this is not YAML: ${message}`));
   const builder = new ItemBuilder(lines);
   const documents = parsed
     .map(({ contents }) => builder.itemOf(contents, builder.lineOf(contents, 1)))

@@ -1,6 +1,9 @@
 /** Reads a file that describes tables, one in each YAML document (docs/design/governance.md, "Table definitions"). */
 import type { ErrorCode } from '@scs/protocol/core';
 import {
+  MAX_TABLE_COLUMNS,
+  MAX_TABLE_FIELDS,
+  MAX_TABLE_IDENTIFIERS,
   SUBJECT,
   TableDefinition,
   tryChanges,
@@ -44,6 +47,14 @@ const KEYS = [
   'fields',
 ];
 const ROWS = ['one-per-subject', 'many', 'without-people'] as const;
+const SECTION_LIMITS = {
+  columns: {
+    most: MAX_TABLE_COLUMNS + MAX_TABLE_IDENTIFIERS,
+    words: `${MAX_TABLE_COLUMNS} columns and ${MAX_TABLE_IDENTIFIERS} identifiers`,
+  },
+  fields: { most: MAX_TABLE_FIELDS, words: `${MAX_TABLE_FIELDS} fields` },
+};
+type Section = keyof typeof SECTION_LIMITS;
 
 export interface TableFile {
   /**
@@ -92,6 +103,14 @@ class Findings {
   }
 }
 
+/** Throws LineFault. The count comes first, so that a huge table gets one fault, and gets it soon. */
+const entriesOfSection = (section: Section, item: Item): ReadonlyMap<string, Item> => {
+  const entries = entriesOf(item, `${section}: { age: integer }`);
+  const { most, words } = SECTION_LIMITS[section];
+  if (entries.size <= most) return entries;
+  throw new LineFault(item, `a table has at most ${words}, and this one has ${entries.size}; keep those that you need`);
+};
+
 /** Reads the parts of one table. A faulty part is added to the findings, and is left out. */
 class PartReader {
   readonly document: Extract<Item, { kind: 'map' }>;
@@ -122,8 +141,8 @@ class PartReader {
     return this.part(key, entries.get(key) ?? this.document, () => optional(entries, key, readChecked));
   }
 
-  section<Value>(key: 'columns' | 'fields', read: (name: string, item: Item) => Value): Value[] {
-    const entries = this.ifPresent(key, (item) => entriesOf(item, `${key}: { age: integer }`));
+  section<Value>(key: Section, read: (name: string, item: Item) => Value): Value[] {
+    const entries = this.ifPresent(key, (item) => entriesOfSection(key, item));
     if (!entries) return [];
     return [...entries].flatMap(([name, item]) => this.part(name, item, () => read(name, item)) ?? []);
   }

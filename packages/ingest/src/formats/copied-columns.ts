@@ -16,10 +16,11 @@ interface Namesakes {
 /** Comparing takes a pass over the file, which is spared for columns that are not `wanted`. */
 const namesakesIn = ({ columns }: FileRows, wanted: readonly string[]): Namesakes[] => {
   const names = columns.map(({ name }) => name.trim());
+  const firstIndexes = new Map(names.map((name, i) => [name, i] as const).toReversed());
   const find = columnFinder(columns);
   const read = wanted.length === 0 ? columns : wanted.flatMap((name) => find(name)?.columns ?? []);
   return names
-    .map((name, later) => ({ first: names.indexOf(name), later }))
+    .map((name, later) => ({ first: firstIndexes.get(name)!, later }))
     .filter(({ first, later }) => first < later && names[later] !== '' && read.includes(columns[later]!));
 };
 

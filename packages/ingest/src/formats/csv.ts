@@ -9,6 +9,7 @@ import { formatColumnNames } from '../fields.ts';
 import { describeRowPosition, HeaderError, ImportError } from '../import-error.ts';
 import { CHUNK_BYTES, readFileHead, wrongEncodingMessage, readTextChunks, unreadableFileError } from './text.ts';
 import { importNote, type ImportNote } from '../import-note.ts';
+import { assertNotTooWide } from './width.ts';
 
 export interface CsvLayout {
   readonly encoding: string;
@@ -236,6 +237,7 @@ export const csvLayout = async (
   const { encoding } = head;
   const { columns } = options;
   const header = findHeader(text, wanted, options);
+  assertNotTooWide(header?.cells.length ?? 0);
   // A header that ends with the head has more columns than were counted.
   const isHeaderCut = head.isCut && (header ? header.end === text.length : linesIn(head.text) === 0);
   if (isHeaderCut && !columns)

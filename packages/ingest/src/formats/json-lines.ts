@@ -8,6 +8,7 @@ import { foldColumnName } from '../column-names.ts';
 import { importNote } from '../import-note.ts';
 import { readFileHead, readTextChunks, unreadableFileError, wrongEncodingMessage } from './text.ts';
 import { typedRows, type FileRows, type TypedCell, type TypedRow } from './rows.ts';
+import { assertNotTooWide } from './width.ts';
 
 /** Objects that use ids as keys would make columns without end. Wanted columns are always kept. */
 const MAX_COLUMNS = 500;
@@ -54,19 +55,27 @@ class Flattener {
   hasUnreadKeys = false;
   readonly #indexes = new Map<string, number>();
   readonly #wanted: ReadonlySet<string>;
+  #valuesInRow = 0;
 
   constructor(wanted: readonly string[]) {
     this.#wanted = new Set(wanted.map(foldColumnName));
   }
 
+  /** Throws ImportError. */
+  rowOf(object: JsonObject): TypedCell[] {
+    this.#valuesInRow = 0;
+    return this.#flatten(object, []);
+  }
+
   /** Writes each value into `cells`, at the index of its column. */
-  flatten(object: JsonObject, cells: TypedCell[], prefix = '', depth = 0): TypedCell[] {
+  #flatten(object: JsonObject, cells: TypedCell[], prefix = '', depth = 0): TypedCell[] {
     for (const [key, value] of Object.entries(object)) {
       const name = prefix + key;
       if (isObject(value) && depth < MAX_DEPTH) {
-        this.flatten(value, cells, `${name}.`, depth + 1);
+        this.#flatten(value, cells, `${name}.`, depth + 1);
         continue;
       }
+      assertNotTooWide(++this.#valuesInRow);
       if (!this.#indexes.has(name)) {
         if (this.names.length >= MAX_COLUMNS && !this.#wanted.has(foldColumnName(name))) {
           this.hasUnreadKeys = true;
@@ -92,7 +101,7 @@ const parseLines = (lines: readonly string[], firstLine: number, flattener: Flat
     if (trimmed === '') return [];
     const object = objectIn(trimmed);
     if (!object) throw lineError(line, NO_OBJECT);
-    return [{ cells: flattener.flatten(object, []), line }];
+    return [{ cells: flattener.rowOf(object), line }];
   });
 
 const readRows = async function* (

@@ -15,6 +15,7 @@ import { openBytes, type FileBytes, type FilePlace } from './bytes.ts';
 import type { FileColumn } from '../fields.ts';
 import { otherFormatError, ENCRYPTED_PARQUET, readFileStart, unreadableFileError } from './text.ts';
 import { importNote, type ImportNote } from '../import-note.ts';
+import { assertNotTooWide } from './width.ts';
 
 export interface ParquetFacts {
   /** A sentence for `import --check`. */
@@ -103,7 +104,7 @@ const asAsyncBuffer = (file: FileBytes): AsyncBuffer => ({
   slice: async (start, end = file.size) => new Uint8Array(await file.read(start, end - start)).buffer,
 });
 
-/** Throws ImportError if the file is no Parquet, is encrypted, or fails its checksums. */
+/** Throws ImportError if the file is no Parquet, is encrypted or too wide, or fails its checksums. */
 export const inspectParquet = async (path: FilePlace): Promise<ParquetFacts> => {
   const start = await readFileStart(path);
   if (ENCRYPTED_PARQUET.test(start)) throw unreadableFileError('parquet', ENCRYPTED);
@@ -124,6 +125,7 @@ export const inspectParquet = async (path: FilePlace): Promise<ParquetFacts> => 
       groupBytes: Infinity,
       columns: new Map(),
     };
+  assertNotTooWide(metadata.schema.filter(({ type }) => type !== undefined).length);
   const columnChunks = metadata.row_groups.flatMap((group) => group.columns);
   if (columnChunks.some(({ crypto_metadata: key }) => key)) throw unreadableFileError('parquet', ENCRYPTED);
   const chunks = columnChunks.flatMap(({ meta_data: chunk }) => chunk ?? []);

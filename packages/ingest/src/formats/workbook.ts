@@ -10,6 +10,7 @@ import { otherFormatError, MAX_FILE_BYTES, readFileStart, unreadableFileError } 
 import { typedRows, type FileRows, type TypedCell, type TypedRow } from './rows.ts';
 import { openWorkbook, type WorkbookParts, type XmlVisitor } from './workbook-parts.ts';
 import { importNote, type ImportNote } from '../import-note.ts';
+import { assertNotTooWide } from './width.ts';
 
 interface Sheet {
   readonly name: string;
@@ -26,7 +27,6 @@ interface Workbook {
   readonly epoch: number;
 }
 const LINES_SEARCHED = 50;
-const MAX_COLUMNS = 16_384;
 const DAY_SECONDS = 86_400;
 /** The two values of `Workbook.epoch`. */
 const EPOCH_FROM_1900 = 25_569;
@@ -209,7 +209,8 @@ class SheetVisitor implements XmlVisitor {
   readonly close = (name: string): void => {
     this.#cellText.close(name);
     if (name === 'row' && this.#cells.some(isFilled)) this.#rows.push({ cells: this.#cells, line: this.#line });
-    if (name !== 'c' || this.#column < 0 || this.#column >= MAX_COLUMNS) return;
+    if (name !== 'c' || this.#column < 0) return;
+    assertNotTooWide(this.#column + 1);
     const { type, style, isFormula } = this.#cell;
     const text = this.#cellText.value;
     const isUncomputed = isFormula && type === 'n' && text === '';

@@ -4,7 +4,7 @@
  */
 import { basename, join, resolve, sep } from 'node:path';
 import { textsOf } from '@scs/protocol/core';
-import type { Catalogue } from '@scs/protocol/catalogue';
+import { MAX_TABLE_COLUMNS, type Catalogue } from '@scs/protocol/catalogue';
 import { ScsError } from '@scs/client/errors';
 import {
   columnFinder,
@@ -47,16 +47,14 @@ export interface ReadOptions {
 export interface OpenFile extends OpenTable, SourceFile {}
 type TableSource = Pick<TablePlace, 'path' | 'parts' | 'database'>;
 
-/** A table has at most so many columns beside the person's. */
-const MAX_COLUMNS = 500;
 const NO_HEADER =
   "its header seems to be missing, since the first row looks like a record; add a row of headings, or name the columns by --mapping 'csv: { columns: [id, age] }'";
 
 const refuseWide = ({ length }: readonly FileColumn[]): void => {
-  if (length > MAX_COLUMNS + 1)
+  if (length > MAX_TABLE_COLUMNS + 1)
     throw new ImportError(
       'FileTooLarge',
-      `it has ${length} columns, and a table has at most ${MAX_COLUMNS} beside the person; export fewer, or write a table file with those that you need`,
+      `it has ${length} columns, and a table has at most ${MAX_TABLE_COLUMNS} beside the person; export fewer, or write a table file with those that you need`,
     );
 };
 

@@ -54,13 +54,17 @@ export const FieldDefinition = CanonicalAttribute.pick({
 });
 export type FieldDefinition = z.infer<typeof FieldDefinition>;
 
+export const MAX_TABLE_COLUMNS = 500;
+export const MAX_TABLE_IDENTIFIERS = 8;
+export const MAX_TABLE_FIELDS = 500;
+
 export const TableDefinition = Domain.extend({
   /** Without it, a table keeps the bound that it has. */
   overlapBound: Domain.shape.overlapBound.exactOptional(),
   description: description.exactOptional(),
-  columns: z.array(ColumnDefinition).max(500),
-  identifiers: z.array(IdentifierDefinition).min(1).max(8).exactOptional(),
-  fields: z.array(FieldDefinition).min(1).max(500).exactOptional(),
+  columns: z.array(ColumnDefinition).max(MAX_TABLE_COLUMNS),
+  identifiers: z.array(IdentifierDefinition).min(1).max(MAX_TABLE_IDENTIFIERS).exactOptional(),
+  fields: z.array(FieldDefinition).min(1).max(MAX_TABLE_FIELDS).exactOptional(),
 });
 export type TableDefinition = z.infer<typeof TableDefinition>;
 
