@@ -133,6 +133,9 @@ agent:
     limits: { memory: 512Mi }
 
 vaults:
+  # Deprecated. Each Vault without `spec.journal` gets a claim for its journal's copy, so only true is accepted.
+  # @schema {enum: [true]}
+  journalClaims: true
   # The part of its `spec.resources.memoryMiB` that each Vault requests of its node. A Vault that uses more than it requests is evicted early, so lower this only for small data.
   # @schema {type: integer, minimum: 1, maximum: 100}
   memoryRequestPercent: 75

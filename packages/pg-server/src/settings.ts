@@ -14,6 +14,7 @@ export const QUESTION_OPTIONS = [
   'usage',
 ] as const;
 const SWITCHES = ['scs.fresh', 'scs.adapt'];
+const ON = /^(on|true|yes|1)$/i;
 const OWN_NAMES = [...QUESTION_OPTIONS.map((name) => `scs.${name}`), ...SWITCHES];
 
 export const DEFAULT_SETTINGS: Settings = {
@@ -63,6 +64,10 @@ export const checkedSetting = (name: string, value: string): string => {
   if (name.endsWith('_timeout') && !(durationMs(value) <= MAX_TIMEOUT_MS)) throw invalid("a duration, such as '30s'");
   if (name === 'role' || name === 'session_authorization')
     throw sqlError('insufficientPrivilege', 'This server has one role.');
+  if (name === 'scs.hide_noise') {
+    if (ON.test(value)) return 'on';
+    throw invalid('only on. Select low(x) and high(x) for the interval of a number that is mostly noise');
+  }
   if (name.startsWith('scs.') && !OWN_NAMES.includes(name))
     throw sqlError(
       'undefinedObject',
@@ -71,5 +76,5 @@ export const checkedSetting = (name: string, value: string): string => {
     );
   if (!SWITCHES.includes(name)) return value;
   if (!/^(on|true|yes|1|off|false|no|0)$/i.test(value)) throw invalid('on or off');
-  return /^(on|true|yes|1)$/i.test(value) ? 'on' : 'off';
+  return ON.test(value) ? 'on' : 'off';
 };

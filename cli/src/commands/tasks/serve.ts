@@ -20,6 +20,7 @@ const OPTIONS = {
     value: 'PERCENT',
     help: `the most of your budget to spend, likewise (default ${DEFAULT_CAP_PERCENT}%)`,
   },
+  'hide-noise': { help: 'deprecated: a number that is mostly noise is always NULL' },
   port: { value: 'PORT', help: 'port on 127.0.0.1 (default: any free one)' },
   'password-file': {
     value: 'FILE',
