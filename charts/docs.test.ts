@@ -10,6 +10,8 @@ const root = join(import.meta.dirname, '..');
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 const documents = [
   'README.md',
+  'CHANGELOG.md',
+  'CONTRIBUTING.md',
   ...globSync('{*,packages/*}/README.md', { cwd: root, exclude: ['docs/*'] }),
   ...globSync('docs/**/*.md', { cwd: root }),
   ...globSync('charts/*/{README.md,templates/NOTES.txt}', { cwd: root }),
@@ -23,7 +25,7 @@ const words = commands.map((command) => command.words.slice(0, 2).join(' '));
 describe.each(documents)('%s', (file) => {
   const text = read(file);
   test('every --set names a value of a chart, or a parameter of the policy', () => {
-    const keys = [...text.matchAll(/--set(?:-file)? ['"]?([^\s'`]+)/g)]
+    const keys = [...text.matchAll(/--set(?:-file|-json)? ['"]?([^\s'`]+)/g)]
       .flatMap((match) => match[1]!.split(/,(?=[a-z][\w.]*=)/))
       // An upgrade removes a value that the chart has lost by setting it to null.
       .filter((setting) => !setting.endsWith('=null'))
@@ -78,6 +80,8 @@ describe.each(pages)('%s', (file) => {
     });
     expect(broken.map(([link]) => link)).toEqual([]);
   });
+  // The changelog names the files that are gone.
+  if (file === 'CHANGELOG.md') return;
   test('files that are named exist', () => {
     const named = [...text.matchAll(/`([\w./-]+)`/g)].map(([, name = '']) => name);
     const ofSources = named.filter(

@@ -1,13 +1,14 @@
 /**
  * The installation kit: the contracts with their set-up program, the CRDs, examples and documents.
  */
+import { join } from 'node:path';
 import { PLACEHOLDER_ADDRESS } from '../../contracts/packages.ts';
 import { compileForRelease, payloadOf } from '../../contracts/publish.ts';
 import type { CompiledPackage } from '../../contracts/toolchain/move.ts';
 import { legalFiles, npmComponent } from '../images/components.ts';
 import { bundleWithPackages } from '../images/oci/build-image.ts';
 import { textEntry } from '../images/oci/tar.ts';
-import { folderEntries, version, writeArtefact, type Artefact } from './artefact.ts';
+import { folderEntries, repository, version, writeArtefact, type Artefact } from './artefact.ts';
 import type { Template } from './compiled-contracts.ts';
 
 /** Splits each module's bytecode where the publisher's address must be filled in. */
@@ -38,6 +39,7 @@ export const releaseKit = async (out: string): Promise<Artefact> => {
     ...['contracts/scs', 'contracts/order', 'crds', 'docs', 'examples'].flatMap((folder) =>
       folderEntries(folder, `kit/${folder}`),
     ),
+    { path: 'kit/CHANGELOG.md', mode: 0o644, file: join(repository, 'CHANGELOG.md') },
     ...legalFiles('kit/', packages),
   ];
   return writeArtefact(out, `scs-kit-${version}.tar.gz`, entries, packages.map(npmComponent));
