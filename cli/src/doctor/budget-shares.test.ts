@@ -11,8 +11,16 @@ test.each([
   ["the policy's share", { actors: ['ann', 'ben'] }, 5000, []],
   ['more submitters than rules', { actors: many }, 10_000, [/^bad .*the last 1 of spec.actors/]],
 ])('B4: what a Vault with %s is told of its shares', (_, spec, share, said) => {
-  const findings = shareFindings({ metadata: { namespace: 'alder', name: 'shop' }, spec }, share);
+  const findings = shareFindings({ metadata: { namespace: 'alder', name: 'shop' }, spec }, share, true);
   expect(findings.map(({ mood, message }) => `${mood} ${message}`)).toEqual(
     said.map((pattern) => expect.stringMatching(pattern) as unknown),
   );
+});
+
+test('B4: after the upgrade, only submitters who are left out are named', () => {
+  const moodsOf = (actors: string[]) =>
+    shareFindings({ metadata: { namespace: 'alder', name: 'shop' }, spec: { actors } }, 10_000, false).map(
+      ({ mood }) => mood,
+    );
+  expect([moodsOf(['ann', 'ben']), moodsOf(many)]).toEqual([[], ['bad']]);
 });

@@ -1,17 +1,9 @@
 /** Gathers what `doctor` reports of one namespace. It only reads, and never a Secret. */
-import { CoreV1Api, CustomObjectsApi } from '@kubernetes/client-node';
+import { CustomObjectsApi } from '@kubernetes/client-node';
 import * as z from 'zod';
 import { GROUP, permittedActors, VERSION } from '@scs/protocol/resources';
 import { ignoring, withTexts } from '@scs/client/core';
-import {
-  apiCaller,
-  connect,
-  findGenesis,
-  kubeConfig,
-  policyInForce,
-  type KubeAccess,
-  type Kubeconfig,
-} from '@scs/client/cluster';
+import { findGenesis, policyInForce } from '@scs/client/cluster';
 import { ShownVault, type HealthStatus } from '@scs/console/api';
 import type { Genesis } from '@scs/protocol/governance';
 import { findMasters } from '../masters/find.ts';
@@ -28,31 +20,18 @@ import { loadBalancerFindings } from './load-balancers.ts';
 import { journalDiskFindings } from './journal-disk.ts';
 import { NOT_COMPLETED, olderRunFindings } from './older-runs.ts';
 import { sharedNamespaceFindings } from './shared-namespaces.ts';
+import { targetOf, type Target } from './target.ts';
+import { enterpriseUpgrade, mastersUpgrade, signerUpgrade } from './upgrade/findings.ts';
+import { awaitsUpgrade } from './upgrade/rows.ts';
 import { storageFindings, StorageSpec } from './vault-storage.ts';
 import { certificateFindings, timeOf, workloadFindings, type Installed, type Workloads } from './workloads.ts';
-
-/** The namespace under examination, with the clients that read it. */
-interface Target {
-  readonly invocation: Invocation;
-  readonly namespace: string;
-  readonly config: Kubeconfig;
-  readonly kube: KubeAccess;
-  readonly core: CoreV1Api;
-  readonly callApi: ReturnType<typeof apiCaller>;
-}
-
-const targetOf = (invocation: Invocation, namespace: string): Target => {
-  const config = kubeConfig(invocation);
-  const kube = connect(invocation);
-  const core = config.makeApiClient(CoreV1Api);
-  const callApi = apiCaller(invocation.signal, config);
-  return { invocation, namespace, config, kube, core, callApi };
-};
 
 interface Installation {
   /** Each chart is recognized by its service account. */
   readonly installed: Installed;
   readonly workloads: Workloads;
+  /** The charts whose release is older than this plugin's steps. */
+  readonly outdated: Readonly<Record<'masters' | 'agent' | 'signer', boolean>>;
 }
 
 const readInstallation = async ({ namespace, core, callApi }: Target): Promise<Installation | undefined> => {
@@ -66,13 +45,22 @@ const readInstallation = async ({ namespace, core, callApi }: Target): Promise<I
   const names = new Set(accounts.items.map(({ metadata }) => metadata?.name));
   const masters = ['scs-master-0', 'scs-master-1', 'scs-master-2'].filter((name) => names.has(name));
   const installed = { masters, agent: names.has('scs-agent') };
-  if (masters.length === 0 && !installed.agent) return undefined;
+  if (masters.length === 0 && !installed.agent && !names.has('scs-signer')) return undefined;
+  const isOutdated = (account: string | undefined): boolean =>
+    accounts.items.some(
+      ({ metadata }) => metadata?.name === account && awaitsUpgrade(metadata?.labels?.['app.kubernetes.io/version']),
+    );
+  const outdated = {
+    masters: isOutdated(masters[0]),
+    agent: isOutdated('scs-agent'),
+    signer: isOutdated('scs-signer'),
+  };
   const workloads = {
     pods: pods.items,
     claims: claims.items,
     events: events.items.toSorted((a, b) => timeOf(a).getTime() - timeOf(b).getTime()),
   };
-  return { installed, workloads };
+  return { installed, workloads, outdated };
 };
 
 const installedGenesis = async ({ invocation, namespace, kube }: Target): Promise<Genesis> => {
@@ -116,7 +104,7 @@ const taskFindings = async ({ config, callApi }: Target): Promise<readonly Healt
 
 const vaultFindings = async (
   { invocation, namespace, config, core, callApi }: Target,
-  workloads: Workloads,
+  { workloads, outdated }: Installation,
   installed: Promise<Genesis>,
 ): Promise<readonly HealthStatus[]> => {
   const list = () =>
@@ -134,11 +122,20 @@ const vaultFindings = async (
     vaultStanding(vault, invocation.now().getTime()),
     backupStanding(`${namespace}/${vault.metadata.name} backup`, vault.status),
     ...storageFindings(vault, workloads),
-    ...(policy ? shareFindings(vault, policy.privacy.actorShareBasisPoints) : []),
+    ...(policy ? shareFindings(vault, policy.privacy.actorShareBasisPoints, outdated.agent) : []),
     ...(await journalDiskFindings(vault.metadata, workloads, readVolume)),
   ]);
   return (await Promise.all(findings)).flat();
 };
+
+const upgradeFindings = async (
+  target: Target,
+  { workloads: { pods }, outdated }: Installation,
+  genesis: Promise<Genesis>,
+): Promise<HealthStatus[]> => [
+  ...(outdated.masters ? await mastersUpgrade(target, pods, await genesis) : []),
+  ...(outdated.agent ? await enterpriseUpgrade(target, pods, await genesis) : []),
+];
 
 /** Returns undefined if the namespace has no installation. Throws ScsError if it can't be read. */
 export const examine = async (
@@ -148,7 +145,13 @@ export const examine = async (
   const target = targetOf(invocation, namespace);
   const installation = await readInstallation(target);
   if (!installation) return undefined;
-  const { installed, workloads } = installation;
+  const { installed, workloads, outdated } = installation;
+  const ofSigner = outdated.signer
+    ? await attempt('upgrade', () => signerUpgrade(target, workloads.pods), 'waiting')
+    : [];
+  // A signer's genesis is in a Secret.
+  if (installed.masters.length === 0 && !installed.agent)
+    return [...workloadFindings(workloads, installed), ...ofSigner];
 
   const genesis = installedGenesis(target);
   const ofGenesis = await attempt('genesis', () => genesisFindings(invocation, genesis));
@@ -161,6 +164,7 @@ export const examine = async (
     findings.push(...(await attempt('namespaces', () => sharedNamespaceFindings(invocation), 'waiting')));
     findings.push(...(await attempt('viewers', () => clusterViewerFindings(invocation), 'waiting')));
   }
-  if (installed.agent) findings.push(...(await attempt('Vaults', () => vaultFindings(target, workloads, genesis))));
-  return withoutRepeats(findings);
+  if (installed.agent) findings.push(...(await attempt('Vaults', () => vaultFindings(target, installation, genesis))));
+  findings.push(...(await attempt('upgrade', () => upgradeFindings(target, installation, genesis), 'waiting')));
+  return withoutRepeats([...findings, ...ofSigner]);
 };

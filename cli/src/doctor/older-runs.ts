@@ -4,9 +4,15 @@ import { OLDEST_PLANNER } from '@scs/client/planner';
 import { plannerOfFixes } from '@scs/client/submit';
 import type { HealthStatus } from '@scs/console/api';
 import { isRemovedTraining } from '@scs/protocol/rules';
+import { withRow } from './upgrade/rows.ts';
 
 /** The API server knows this field of a Task, so most finished ones are never sent. */
 export const NOT_COMPLETED = 'status.state!=completed';
+
+export const TrainingKinds = z.object({
+  train: z.object({ model: z.object({ kind: z.string() }), program: z.unknown().optional() }).optional(),
+  fit: z.object({ kind: z.string(), method: z.string().optional() }).optional(),
+});
 
 const TaskList = z.object({
   items: z.array(
@@ -16,12 +22,7 @@ const TaskList = z.object({
         namespace: z.string(),
         annotations: z.record(z.string(), z.string()).exactOptional(),
       }),
-      spec: z.object({
-        sqlPlan: z.string().optional(),
-        round: z.unknown().optional(),
-        train: z.object({ model: z.object({ kind: z.string() }), program: z.unknown().optional() }).optional(),
-        fit: z.object({ kind: z.string(), method: z.string().optional() }).optional(),
-      }),
+      spec: TrainingKinds.extend({ sqlPlan: z.string().optional(), round: z.unknown().optional() }),
       status: z.object({ state: z.string().optional(), result: z.unknown().optional() }).optional(),
     }),
   ),
@@ -49,15 +50,17 @@ export const olderRunFindings = (list: unknown): HealthStatus[] => {
     isRemovedTraining(spec) ? 'removed' : 'other',
   );
   return [
-    ...findingsOn(
-      other.filter(hasOlderPlanner),
-      (names) =>
+    ...findingsOn(other.filter(hasOlderPlanner), (names) =>
+      withRow(
         `These Tasks have plans of a planner that this release lacks: ${names}. Let them and their runs end before you upgrade.`,
+        'open-runs',
+      ),
     ),
-    ...findingsOn(
-      removed,
-      (names) =>
+    ...findingsOn(removed, (names) =>
+      withRow(
         `These Tasks are trainings of a kind that this release lacks: ${names}. Let them complete before you upgrade.`,
+        'removed-trainings',
+      ),
     ),
   ];
 };

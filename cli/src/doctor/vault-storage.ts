@@ -1,6 +1,7 @@
 /** Names the storage that a Vault of release 10 needs before its upgrade (rule B8). */
 import * as z from 'zod';
 import type { HealthStatus } from '@scs/console/api';
+import { withRow } from './upgrade/rows.ts';
 import type { Workloads } from './workloads.ts';
 
 export const StorageSpec = z.object({
@@ -24,14 +25,19 @@ export const storageFindings = ({ metadata, spec }: StoredVault, { claims }: Wor
     findings.push({
       name,
       mood: 'waiting',
-      message: `Release 11 makes the claim backup-vault-${metadata.name}-0, at eight times spec.storage.size, and the Vault waits for its volume. If the cluster can't provide that, first set size, keep or a bucket in spec.backup.`,
+      message: withRow(
+        `Release 11 makes the claim backup-vault-${metadata.name}-0, at eight times spec.storage.size, and the Vault waits for its volume.`,
+        'vault-backup',
+      ),
     });
   if (GOOGLE.test(spec.journal?.s3?.endpoint ?? ''))
     findings.push({
       name,
       mood: 'bad',
-      message:
-        'Its journal is in Google Cloud Storage, which ignores If-None-Match, so release 11 refuses it. Move it: docs/operate/vault-operations.md#leaving-a-bucket',
+      message: withRow(
+        'Its journal is in Google Cloud Storage, which ignores If-None-Match, so release 11 refuses it.',
+        'journal-bucket',
+      ),
     });
   return findings;
 };

@@ -156,7 +156,7 @@ test.each([
   writeFileSync(join(folder, 'kubeconfig'), server.kubeconfig);
   const { code, out, err } = await symphony(['doctor', '--kubeconfig', join(folder, 'kubeconfig')]);
   expect(out).toMatch(new RegExp(`^${verdict} +version.*\nok +storage.*disk.*\nnote +clocks.*not allowed`));
-  expect([code, err]).toEqual([1, expect.stringContaining('Neither chart of SCS is installed')]);
+  expect([code, err]).toEqual([1, expect.stringContaining('No chart of SCS is installed')]);
 });
 
 test.each(['', 'simulation: true', '{ [', 'a: *b'])('-f says what it takes in place of %j', async (input) => {

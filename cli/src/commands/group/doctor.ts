@@ -53,8 +53,10 @@ export const doctor = defineCommand({
   about: `Looks at the genesis, pods, volumes, masters and Vaults in a namespace, and ends with 1 if something is wrong. It changes
 nothing, and reads no Secret. It needs the role "view" there, and for the masters "get" on pods/proxy.
 With "get" on persistentvolumes, it also sees whether a journal lies on its Vault's node. It names other resources that
-share a name with one of SCS's, and says what to type for each. With "list" on the Tasks of all namespaces, it names the
-open runs that must end before an upgrade to this release.
+share a name with one of SCS's, and says what to type for each.
+
+Where an earlier release's chart of masters, an enterprise or a signer is installed, it lists the changelog's rows that
+apply to the upgrade. The operator needs "list" on the Tasks, roles and bindings of the whole cluster for that.
 
 With -f it checks the cluster before you install: version, storage class and clocks. Short-lived pods in the namespace
 then try the images, DNS, the masters and the chain, under the chart's NetworkPolicies.
@@ -67,7 +69,7 @@ then try the images, DNS, the masters and the chain, under the chart's NetworkPo
       help: "check the contracts through this node (or $SCS_CHAIN_URL); the masters' check is shown without it",
     },
     output: outputOption('text or json'),
-    namespace: { short: 'n', value: 'NS', help: 'namespace of the masters or of an enterprise (default: scs)' },
+    namespace: { short: 'n', value: 'NS', help: 'namespace of the masters, an enterprise or a signer (default: scs)' },
     context: { value: 'NAME', help: 'kubeconfig context' },
     kubeconfig: { value: 'FILE', help: 'kubeconfig file' },
   },
@@ -92,7 +94,7 @@ then try the images, DNS, the masters and the chain, under the chart's NetworkPo
     if (!chartFindings)
       throw new ScsError(
         'NotFound',
-        `Neither chart of SCS is installed in namespace ${namespace}. Name another by -n NAMESPACE. To try images and connections before you install, give the output of helm template by -f.`,
+        `No chart of SCS is installed in namespace ${namespace}. Name another by -n NAMESPACE. To try images and connections before you install, give the output of helm template by -f.`,
       );
     assertHealthy(rows);
   },
