@@ -34,7 +34,8 @@ const checkOut = async (): Promise<string | undefined> => {
 };
 
 let checkedOut: Promise<string | undefined> | undefined;
-const lastRelease = (): Promise<string | undefined> => (checkedOut ??= checkOut());
+/** The folder of a copy, which goes when the process ends. Undefined without Git's history. */
+export const lastRelease = (): Promise<string | undefined> => (checkedOut ??= checkOut());
 
 /** Imports a module by its path from the root. Returns undefined without Git's history. */
 export const importReleased = async <Module>(path: string): Promise<Module | undefined> => {
