@@ -96,28 +96,28 @@ image:
   registry: ""
   # Image of the agent, by digest in production.
   # @schema {minLength: 1}
-  agent: scs-agent:0.10.0
+  agent: scs-agent:0.11.0
   # Image of Vaults, by digest in production.
   # @schema {minLength: 1}
-  vault: scs-vault:0.10.0
+  vault: scs-vault:0.11.0
   # Image of the enclave sidecar, by digest in production: the genesis pins its measurement.
   # @schema {minLength: 1}
-  sidecar: scs-enclave-sidecar:0.10.0
+  sidecar: scs-enclave-sidecar:0.11.0
   # Image of what a slice runs, by digest in production.
   # @schema {minLength: 1}
-  executor: scs-executor:0.10.0
+  executor: scs-executor:0.11.0
   # Image that reads receipts, by digest in production. Only a Vault with spec.receipts needs it.
   # @schema {minLength: 1}
-  reader: scs-reader:0.10.0
+  reader: scs-reader:0.11.0
   # Image of the gas sponsor, which is the signer's. Only `sponsor.enabled` needs it.
   # @schema {minLength: 1}
-  sponsor: scs-signer:0.10.0
+  sponsor: scs-signer:0.11.0
   # The measurement of each simulated sidecar, by the end of its image's name. A release's chart has its own. While the group's policy lacks it, the enclaves of the release before go on.
   # @schema {type: object, additionalProperties: {type: string, pattern: "^[0-9a-f]{96}$"}}
   measurements: {}
   # Image of the plugin, which only `helm test` runs.
   # @schema {minLength: 1}
-  plugin: scs-plugin:0.10.0
+  plugin: scs-plugin:0.11.0
   # When the kubelet fetches an image.
   # @schema {enum: [Always, IfNotPresent, Never]}
   pullPolicy: IfNotPresent

@@ -47,7 +47,7 @@ image:
   registry: ""
   # Image of the signer, by digest in production.
   # @schema {minLength: 1}
-  signer: scs-signer:0.10.0
+  signer: scs-signer:0.11.0
   # When the kubelet fetches the image.
   # @schema {enum: [Always, IfNotPresent, Never]}
   pullPolicy: IfNotPresent

@@ -83,13 +83,13 @@ image:
   registry: ""
   # Image of the masters, by digest in production.
   # @schema {minLength: 1}
-  master: scs-master:0.10.0
+  master: scs-master:0.11.0
   # Image of the embedded devnet; development only.
   # @schema {minLength: 1}
-  devnet: scs-devnet:0.10.0
+  devnet: scs-devnet:0.11.0
   # Image of the plugin, which only `helm test` runs.
   # @schema {minLength: 1}
-  plugin: scs-plugin:0.10.0
+  plugin: scs-plugin:0.11.0
   # When the kubelet fetches an image.
   # @schema {enum: [Always, IfNotPresent, Never]}
   pullPolicy: IfNotPresent

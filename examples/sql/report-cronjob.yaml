@@ -33,7 +33,7 @@ spec:
             seccompProfile: { type: RuntimeDefault }
           containers:
             - name: report
-              image: registry.example/scs/scs-plugin:0.10.0
+              image: registry.example/scs/scs-plugin:0.11.0
               args:
                 - sql
                 - --file=/sql/report.sql

@@ -71,8 +71,7 @@ const isOfOlderRelease = ({ release, runs }: SavedStudy): boolean =>
   (release.startsWith('0.7.') && runs.every(({ format }) => format === undefined)) ||
   (release.startsWith('0.8.') && runs.every(({ format = 7 }) => format <= 8)) ||
   (release.startsWith('0.9.') && runs.every(({ planner }) => planner === undefined)) ||
-  (release.startsWith('0.10.') &&
-    runs.every(({ planner = 0 }) => (release === VERSION ? planner === 8 : planner <= 8)));
+  (release.startsWith('0.10.') && runs.every(({ planner = 0 }) => planner <= 8));
 
 interface TaskCheck {
   readonly task: string;

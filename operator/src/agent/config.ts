@@ -33,7 +33,7 @@ const Environment = z.object({
   SCS_IMAGE_VAULT: z.string().min(1),
   SCS_IMAGE_SIDECAR: z.string().min(1),
   SCS_IMAGE_EXECUTOR: z.string().min(1),
-  SCS_IMAGE_READER: z.string().min(1).default('scs-reader:0.10.0'),
+  SCS_IMAGE_READER: z.string().min(1).default('scs-reader:0.11.0'),
   SCS_IMAGE_PULL_POLICY: z.enum(['Always', 'IfNotPresent', 'Never']).default('IfNotPresent'),
   SCS_RUNTIME_CLASS: z
     .string()
