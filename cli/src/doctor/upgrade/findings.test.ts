@@ -132,3 +132,9 @@ test("a signer's administrator is told the rows of her Tasks", async () => {
     'trees removed-trainings',
   ]);
 });
+
+test("a Vault that this release can't read is named, and fails no other check", async () => {
+  const vaults = [{ metadata: { namespace: 'here', name: 'shop' }, spec: { enterprise: 'alder' } }];
+  const notes = await upgradeNotes('scs-agent', '0.10.0', { pods: [aPod('scs-agent')], vaults });
+  expect(notes).toEqual([expect.stringContaining('The list of Vaults in here is not valid')]);
+});

@@ -1,7 +1,7 @@
 /** Reads what the changelog's rows depend on. */
 import { CustomObjectsApi, NetworkingV1Api, RbacAuthorizationV1Api, type V1Pod } from '@kubernetes/client-node';
 import * as z from 'zod';
-import { ignoring, ScsError } from '@scs/client/core';
+import { ignoring, parseWithSchema, ScsError } from '@scs/client/core';
 import type { HealthStatus } from '@scs/console/api';
 import type { Genesis } from '@scs/protocol/governance';
 import { GROUP, isUnsigned, PolicyVersionStatus, VaultSpec, VERSION } from '@scs/protocol/resources';
@@ -104,10 +104,9 @@ export const enterpriseUpgrade = async (
   const listed = await lister.custom('the Vaults', (api) =>
     api.listNamespacedCustomObject({ ...OURS, plural: 'vaults', namespace }),
   );
-  const vaults = z
-    .array(Vault)
-    .parse(listed)
-    .map(({ metadata, spec }) => ({ name: metadata.name, spec }));
+  const vaults = parseWithSchema(z.array(Vault), listed, `The list of Vaults in ${namespace}`, 'ManifestInvalid').map(
+    ({ metadata, spec }) => ({ name: metadata.name, spec }),
+  );
   const ofVaults = vaults.flatMap((vault) => {
     const others = vaults.filter((other) => other !== vault);
     return findingsOf(VAULT_ROWS, { ...vault, others }, `${namespace}/${vault.name} upgrade`);
