@@ -1,7 +1,8 @@
 /**
- * Runs the last release's manual against this code, as far as it needs no cluster. Each test lists what no longer works.
- * A new entry needs a gain for users, and a row in CHANGELOG.md.
+ * Runs the last release's manual against this code, as far as it needs no cluster. Each test lists what no longer
+ * works. A new entry needs a gain for users, and a row in CHANGELOG.md.
  */
+import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -115,7 +116,7 @@ describe.skipIf(old === '')('the manual of release 10', () => {
     for (const group of GROUPS) {
       const founding = `group new -f examples/${group}/group.yaml ${IMAGES} --out ${group}`;
       const { code, err } = await oldPlugin(founding.split(' '), { environment: newHome() });
-      expect(code, err).toBe(0);
+      assert.equal(code, 0, err);
     }
   });
   afterAll(() => process.chdir(start));
