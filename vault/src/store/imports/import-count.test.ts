@@ -1,5 +1,6 @@
 /** The import count follows the owner's imports, and nothing that one person does or has. */
-import { utimes } from 'node:fs/promises';
+import { mkdir, utimes, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { assert, expect, test } from 'vitest';
 import { Source } from '@scs/protocol/resources';
 import { aTask } from '@scs/protocol/testing/task.ts';
@@ -34,8 +35,8 @@ const aVault = async (protocolVersion = 11) => {
       await utimes(path, ++files, files);
       await vault.poll();
     },
-    poll: () =>
-      importSources(volume.store, [EXPORT], { folder: volume.importFolder, bucket: () => assert.fail() }, quiet),
+    poll: (source = EXPORT) =>
+      importSources(volume.store, [source], { folder: volume.importFolder, bucket: () => assert.fail() }, quiet),
     decide: (subject: string, state: 'granted' | 'revoked') =>
       volume.store.consent({ subject, usage: 'marketing', state, time: Date.now() + ++files }),
     ask: async () => {
@@ -107,4 +108,33 @@ test("C4: one person's rows, consents, erasure and spent budget don't move the c
   const withoutAnn = await countsOf(await aVault(), false);
   expect(withoutAnn).toEqual([...Array<number>(12).fill(0), 1, 1, 1]);
   expect(await countsOf(await aVault(), true)).toEqual(withoutAnn);
+});
+
+const [HEADING, ANNS_ROW] = purchasesOf(['ann']);
+const ANNS_OBJECT = JSON.stringify({
+  subject: 'ann',
+  'purchase.day': '2017-03-01',
+  'purchase.commodity': 'coffee',
+  'household.age': '25-34',
+});
+
+test.each([
+  ['only a heading', 'csv', `${HEADING}\n${ANNS_ROW}\n`, `${HEADING}\n`],
+  ['no bytes', 'jsonl', `${ANNS_OBJECT}\n`, ''],
+])("C4: a night's file with %s counts as one with Ann's row does", async (_, format, withAnn, withoutAnn) => {
+  const source = Source.parse({ name: 'nightly', domain: DOMAIN, format, path: 'nights/' });
+  const vault = await aVault();
+  const folder = join(vault.volume.importFolder, 'nights');
+  await mkdir(folder);
+  await vault.import(...OTHERS);
+  const counts: (number | undefined)[] = [];
+  for (const [night, text] of [withoutAnn, withAnn, withoutAnn].entries()) {
+    await vault.ask();
+    await writeFile(join(folder, `${night}.${format}`), text);
+    await vault.poll(source);
+    counts.push(await vault.offered());
+  }
+  await vault.ask();
+  await vault.poll(source);
+  expect([...counts, await vault.offered()]).toEqual([1, 2, 3, 3]);
 });
