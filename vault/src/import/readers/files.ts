@@ -16,6 +16,7 @@ import {
 import { sleep } from '@scs/runtime';
 import { isDeepStrictEqual } from 'node:util';
 import { dataFiles, hasEndingOf, isMarker, mayBeData, mayBeTable } from '@scs/ingest/staging';
+import { countSameRecords } from '../../store/imports/import-count.ts';
 import type { Delivery, ImportResult, Progress } from '../import.ts';
 import { folderOf, type FileStore, type FileVersion } from './file-store.ts';
 import { marksUnder, setMark, writeMarks } from './marks.ts';
@@ -132,6 +133,8 @@ const readIfChanged = async (
   const result = await files.withFile(name, version, say, async (path) => {
     if (isFolder && (await isEmptyFile(path))) {
       say('note: not read, because it is empty', LOGGED);
+      // With one person's row the file would count, so the count would show whether she had one.
+      if (source.domain !== undefined) await countSameRecords(store);
       return undefined;
     }
     return deliverUnpacked(reading, path, format, say, { name, etag: version.etag, alongside: names });
