@@ -89,10 +89,12 @@ const addedBackNote = (sums: readonly AddedBack[], isShared: boolean): Note[] =>
   const subject = sums.length === 1 ? `${nameOf(first)} includes` : 'The sums include';
   const people = roughPeople(Math.max(...sums.map((sum) => sum.people)));
   const together = isShared ? ' All cells share that correction, so they err together.' : '';
+  const isAllowedFor = sums.some(({ allowsForHeaviest }) => allowsForHeaviest);
+  const doubt = isAllowedFor ? '' : ' No interval allows for a few people far above all others.';
   return [
     noteOf(
       'clipping-corrected',
-      `${subject} an estimated ${percentRange(sums)} % for about ${people} people who were clipped.${together} No interval allows for a few people far above all others.`,
+      `${subject} an estimated ${percentRange(sums)} % for about ${people} people who were clipped.${together}${doubt}`,
       { columns: sums.map(nameOf) },
     ),
   ];

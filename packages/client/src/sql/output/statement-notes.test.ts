@@ -82,6 +82,10 @@ test.each<[object, object[]]>([
     { ...bounded({}), ...scaling({ addedBack: [ADDED] }), rows: [[{}, {}]] },
     [note('clipping-corrected', 'clipped. No')],
   ],
+  [
+    scaling({ addedBack: [ADDED, { ...ADDED, sum: 'b', allowsForHeaviest: true }] }),
+    [{ text: 'The sums include an estimated 5 % for about 90 people who were clipped.' }],
+  ],
   [bounded({ isFarBelowLimit: true }), [note('bound-far-below-limit', '"sum(y)=41"', ['sum(y)'])]],
   [{ ...bounded({ isFarBelowLimit: true }), suppressed: [[], []] }, []],
   [

@@ -24,6 +24,12 @@ test.each<[string, EstimatedAggregate, Partial<ClippingReport>]>([
   ['bins', estimated({ losses }, aSum('histogram')), {}],
   ['squares', estimated({ losses }, aSum('sum', { squaresOf: 0 })), {}],
   ['outliers', estimated({ losses, mayHideOutliers: true }), { ...added(0.2), withOutliers: ['sum'] }],
+  [
+    'people whom a declaration limits',
+    estimated({ losses, allowance: 'checked' }),
+    { addedBack: [{ sum: 'sum', share: 0.2, people: 10, allowsForHeaviest: true }] },
+  ],
+  ['people whom none limits', estimated({ losses, allowance: 'unchecked' }), { ...added(0.2), unchecked: ['sum'] }],
   ['an unknown amount', estimated({ noEstimate: 'guessed' }), { withoutEstimate: ['guessed'] }],
 ])('a loss of %s is reported once at most', (_, one, expected) => {
   expect(clippingReport([one, one])).toEqual(

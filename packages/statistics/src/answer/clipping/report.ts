@@ -23,6 +23,8 @@ export interface AddedBack {
   readonly share: number;
   /** About how many people were clipped. */
   readonly people: number;
+  /** Set if the interval reaches as far as the table's `heaviest` or a limit lets hidden people go. */
+  readonly allowsForHeaviest?: true;
 }
 
 /** Sums are named as the user wrote them. */
@@ -93,7 +95,7 @@ interface LossSummary {
   readonly cancelled: number;
   readonly isNotable: boolean;
   readonly hasOutliers: boolean;
-  readonly isUnchecked: boolean;
+  readonly allowance: EstimatedSum['allowance'];
 }
 
 interface WrittenSum {
@@ -123,13 +125,19 @@ const lossSummary = ({ estimated, written }: WrittenSum): LossSummary | undefine
     cancelled: cancellation(released, losses),
     isNotable: share >= NOTABLE.share && shareAt(LOSS_QUANTILES.sure) >= NOTABLE.share / 2,
     hasOutliers: estimated.mayHideOutliers === true,
-    isUnchecked: estimated.allowance === 'unchecked',
+    allowance: estimated.allowance,
   };
 };
 
-const addedBackOf = ({ label, written, share, people, cancelled }: LossSummary): AddedBack => {
+const addedBackOf = ({ label, written, share, people, cancelled, allowance }: LossSummary): AddedBack => {
   const added = (1 - cancelled) * share;
-  return { sum: label, ...(written !== label && { written }), share: added / (1 + added), people };
+  return {
+    sum: label,
+    ...(written !== label && { written }),
+    share: added / (1 + added),
+    people,
+    ...(allowance === 'checked' && { allowsForHeaviest: true }),
+  };
 };
 
 /** With ROLLUP a sum is in several aggregates. The first is the finest, and speaks for all. */
@@ -149,7 +157,7 @@ export const clippingReport = (estimated: readonly EstimatedAggregate[]): Clippi
     .filter((one) => one.estimated.plain!.sum.squaresOf === undefined);
   const summaries = allSums.flatMap((sum) => lossSummary(sum) ?? []);
   const notable = summaries.filter(({ isNotable }) => isNotable);
-  const unchecked = labelsOf(summaries.filter(({ isUnchecked }) => isUnchecked));
+  const unchecked = labelsOf(summaries.filter(({ allowance }) => allowance === 'unchecked'));
   return {
     addedBack: firstOfEachLabel(notable.filter(({ cancelled }) => cancelled < BOTH_SIGNS)).map(addedBackOf),
     withBothSigns: labelsOf(notable.filter(({ cancelled }) => cancelled >= BOTH_SIGNS)),
