@@ -134,6 +134,24 @@ describe('nothing is combined or counted', () => {
     expect(codesOf(alone.answer).filter((code) => /combined|alone/.test(code))).toEqual(['difference-alone']);
     expect((await asks(BUYERS, { budget: 5 })).paid).toBeCloseTo(2, 1);
   });
+
+  test.each([
+    [BUYERS, 180],
+    [BUYERS, 140],
+    [SALES, 180],
+    ['SELECT count(DISTINCT subject) FROM purchase', 152],
+  ])('after consents or receipts have changed the people, which no import count shows: %s, %i', async (text, times) => {
+    const { asks, submitter } = shop.analyst('consents');
+    await asks(text, { budget: 2 });
+    const later = new Shop(multiplied(snapshot, times)).analyst('later', submitter);
+    const alone = await later.asks(text, { budget: 4 });
+    expect(coverageOf(alone.numbers)).toBeGreaterThan(0.7);
+    expect(codesOf(alone.answer).filter((code) => /combined|alone/.test(code))).toEqual(['difference-alone']);
+    const whole = await later.asks(text, { budget: 4 });
+    expect(codesOf(whole.answer)).toContain('answers-combined');
+    expect(coverageOf(whole.numbers)).toBeGreaterThan(0.7);
+    expect((await later.asks(text, { budget: 4 })).paid).toBe(0);
+  });
 });
 
 test("following a refusal's advice costs what that budget costs at first", async () => {

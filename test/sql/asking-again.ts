@@ -23,10 +23,9 @@ export class Shop {
     this.group = groupOf(aSqlCatalogue(), records, productionPolicy().privacy.minimumResultCardinality);
   }
 
-  /** A submitter without earlier Tasks, whose Vaults state their import counts. */
-  analyst(seed: string) {
-    const submitter = new Submitter(productionPolicy(), SIZE_BAND);
-    submitter.imports = 1;
+  /** A submitter whose Vaults state their import counts. By default she has no earlier Tasks. */
+  analyst(seed: string, submitter = new Submitter(productionPolicy(), SIZE_BAND)) {
+    submitter.imports ??= 1;
     const vaults = this.group.runner({ seed, noise: 'normal' });
     const quote = (text: string, options: AskOptions = {}) => submitter.quote(reportOf(text), options, vaults);
     /** `afterQuote` runs before the first Task. `paid` is in percent of the budget. Throws ScsError. */

@@ -13,6 +13,7 @@ export { clipsWithinLimit, plainSum } from '../answer/clipping/plain-sum.ts';
 export type { AddedBack } from '../answer/clipping/report.ts';
 export { lostShares, quantilesOf } from '../answer/clipping/restored-sum.ts';
 export { populationOf, squaredPopulation, type Population, type SumLimits } from '../answer/clipping/tail.ts';
+export { differBeyondNoise } from '../answer/agreement.ts';
 export { combinedAnswer, combinedEstimate } from '../answer/combination.ts';
 export { withHiddenPeople } from '../answer/intervals/hidden-people.ts';
 export { binWeights } from '../answer/estimate/damped-bins.ts';

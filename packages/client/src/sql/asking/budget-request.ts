@@ -19,7 +19,7 @@ import { growthOfLimit } from './budget/default-limit.ts';
 import { partForPeople, type Target } from './budget/target-error.ts';
 import type { BudgetRequest } from './preparation.ts';
 import { peopleOf, shareOfBudget, type QuoteContext, type Terms } from './quote-context.ts';
-import type { Adding } from './stored/additions.ts';
+import type { Adding } from './stored/reuse.ts';
 
 /** The options of a question, whether flags, a call or a manifest gave them. */
 export interface QuoteRequest extends AskOptions, Pick<BudgetRequest, 'sumWeights' | 'ownPeriodOnly'> {

@@ -36,13 +36,13 @@ import { isOpen, storedKeys, withFoundKeys, type Search } from './keys/search.ts
 import { requestOf } from './request.ts';
 import type { TaskRequest, TaskRunner } from './runner.ts';
 import { partsOf } from './sites/plan.ts';
-import { linked, type Adding } from './stored/additions.ts';
+import { linked } from './stored/additions.ts';
 import { borrowedFor } from './stored/borrowed-histograms.ts';
 import { derivedAnswer } from './stored/derived-answers.ts';
 import { weightsFrom } from './stored/earlier-breakdowns.ts';
 import { earlierResultsIn, type EarlierResults } from './stored/earlier-results.ts';
 import { paymentsFor, type Payments } from './stored/payments.ts';
-import { storedAnswer, type History, type ReleasedAnswer, type StoredStatement } from './stored/reuse.ts';
+import { storedAnswer, type Adding, type History, type ReleasedAnswer, type StoredStatement } from './stored/reuse.ts';
 
 export interface BudgetRequest {
   /** The rho that the whole report may cost a person in each Vault. */

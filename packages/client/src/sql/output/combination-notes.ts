@@ -3,8 +3,7 @@ import { epsilonFor, formatEpsilon, ifSettable, mention, msg, noteOf, rhoFor, ty
 import { budgetName } from '@scs/protocol/governance';
 import { total } from '@scs/statistics/numbers';
 import type { ReleasedTask } from '../asking/runner.ts';
-import type { Adding } from '../asking/stored/additions.ts';
-import type { AnsweredStatement } from '../asking/stored/reuse.ts';
+import type { Adding, AnsweredStatement } from '../asking/stored/reuse.ts';
 
 const AND = new Intl.ListFormat('en-GB');
 const namesOf = (tasks: readonly string[]): string => AND.format(tasks.map((task) => `task/${task}`));
@@ -40,7 +39,7 @@ export const aloneWarning = ({ task, addsTo = [], earlier, hasLostEarlier }: Rel
   const opening = `task/${task} bought only the difference to ${namesOf(addsTo)}`;
   const alone = (rest: string): Note[] => [noteOf('difference-alone', `${opening}${rest}`)];
   if (hasLostEarlier)
-    return alone(', but is of other records or Vaults. Nothing is combined, and asking again buys the rest.');
+    return alone(', but is of other people, records or Vaults. Nothing is combined, and asking again buys the rest.');
   if (earlier || addsTo.length === 0) return [];
   return alone(', and these are its own numbers. Ask its statement again to get the whole answer for free.');
 };

@@ -3,19 +3,10 @@
  * candidates. Their results must show the same data, so a changed link can't make an answer wrong.
  */
 import { once } from '@scs/protocol/core';
-import type { BudgetPeriod } from '@scs/protocol/governance';
 import type { ImportCount, TaskFacts } from '../../../result/facts.ts';
 import type { ReleasedTask, StoredTask } from '../runner.ts';
+import { contradicts } from './reuse.ts';
 import { isDataUnchanged } from './validity.ts';
-
-/** A question has this if it may add to earlier Tasks. */
-export interface Adding {
-  /** The asked Vaults, with their present import counts. */
-  readonly vaults: readonly ImportCount[];
-  /** The answer states its budget as a share of this rho. */
-  readonly epochRho: number;
-  readonly period: BudgetPeriod;
-}
 
 /** Whether a result is of exactly these Vaults, and none has imported records since. */
 export const isOfSameData = (result: Pick<TaskFacts, 'importCounts'>, vaults: readonly ImportCount[] = []): boolean =>
@@ -26,10 +17,9 @@ export const withItsEarlier = (release: ReleasedTask): ReleasedTask[] => [releas
 
 /** Keeps the candidates that are of the result's own data, each once. */
 const addedTo = (release: ReleasedTask, candidates: readonly ReleasedTask[]): ReleasedTask => {
-  const fitting = candidates.filter(
-    (one) =>
-      one.task !== release.task && one.threshold === release.threshold && isOfSameData(one, release.importCounts),
-  );
+  const fitting = candidates
+    .filter((one) => one.task !== release.task && one.threshold === release.threshold)
+    .filter((one) => isOfSameData(one, release.importCounts) && !contradicts(release, one));
   const distinct = new Map(fitting.map((one) => [one.task, one])).values();
   // The newest result speaks for all of them, also of later imports.
   return { ...release, earlier: [...distinct].map((one) => ({ ...one, earlier: [], outdated: undefined })) };

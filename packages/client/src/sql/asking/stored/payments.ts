@@ -9,7 +9,7 @@ import type { NormHistogram } from '@scs/statistics/answer';
 import { total } from '@scs/statistics/numbers';
 import type { AggregateBudget } from '../budget/split.ts';
 import type { ReleasedTask, StoredTask, TaskRequest } from '../runner.ts';
-import { isOfSameData, withItsEarlier, type Adding } from './additions.ts';
+import { isOfSameData, withItsEarlier } from './additions.ts';
 import { openIfAtHand } from './earlier-results.ts';
 import {
   aggregateKeys,
@@ -18,6 +18,7 @@ import {
   histogramKeys,
   histogramsIn,
   rhoOfVectors,
+  type Adding,
   type History,
   type ReleasedAnswer,
 } from './reuse.ts';

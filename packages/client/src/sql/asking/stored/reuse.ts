@@ -7,6 +7,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { rhoFor, type Note } from '@scs/protocol/core';
+import type { BudgetPeriod } from '@scs/protocol/governance';
 import { noiseDraws } from '@scs/protocol/plan';
 import {
   isJoin,
@@ -22,6 +23,7 @@ import {
   centringAt,
   combinedAnswer,
   combinedEstimate,
+  differBeyondNoise,
   releasedSum,
   type AggregateSource,
   type DerivableAnswer,
@@ -32,11 +34,20 @@ import {
 import { isMeasured, statementKey, sumKey, type Report } from '@scs/planner';
 import { withoutWeights } from '@scs/planner/formats';
 import { BOUND_SEARCH } from '@scs/statistics/tuning';
+import type { ImportCount } from '../../../result/facts.ts';
 import { hasCappedPeople } from '../../output/capped.ts';
 import { unitNoise } from '../bounds/sum-bound.ts';
 import { inUnitOf, isShownDirectly, scaledSums, type AggregateBudget } from '../budget/split.ts';
 import type { ReleasedTask, StoredTask } from '../runner.ts';
-import type { Adding } from './additions.ts';
+
+/** A question has this if it may add to earlier Tasks. */
+export interface Adding {
+  /** The asked Vaults, with their present import counts. */
+  readonly vaults: readonly ImportCount[];
+  /** The answer states its budget as a share of this rho. */
+  readonly epochRho: number;
+  readonly period: BudgetPeriod;
+}
 
 export interface ReleasedAnswer extends DerivableAnswer, AggregateSource {
   readonly release: ReleasedTask;
@@ -148,9 +159,20 @@ const ownAnswers = readOnce((release: ReleasedTask): readonly (ReleasedAnswer | 
   });
 });
 
+const ownAnswerTo = (key: string | undefined, release: ReleasedTask): ReleasedAnswer | undefined =>
+  ownAnswers(release)[aggregateKeys(release.plan).lastIndexOf(key)];
+
+/** Whether the noised numbers show that the data has changed between two results. */
+export const contradicts = (release: ReleasedTask, earlier: ReleasedTask): boolean =>
+  ownAnswers(release).some((own, i) => {
+    const other = own && ownAnswerTo(aggregateKeys(release.plan)[i], earlier);
+    if (!other || !measuresSame(other.planned, own.planned)) return false;
+    return differBeyondNoise(own.sums, other.sums, release.threshold);
+  });
+
 const withEarlierAnswers = (own: ReleasedAnswer, key: string | undefined): ReleasedAnswer => {
   const { earlier = [] } = own.release;
-  const paid = earlier.flatMap((one) => ownAnswers(one)[aggregateKeys(one.plan).lastIndexOf(key)] ?? []);
+  const paid = earlier.flatMap((one) => ownAnswerTo(key, one) ?? []);
   const same = paid.filter(({ planned }) => measuresSame(planned, own.planned));
   return {
     ...combinedAnswer([own, ...same]),
