@@ -1,5 +1,6 @@
 /** An edit that raises the budget buys only the difference, through the real port. */
 import { expect, test } from 'vitest';
+import { ServerFailure } from '@scs/client/cluster';
 import { loadPostgres } from '@scs/client/postgres';
 import { failureOf } from '@scs/client/testing/stubs.ts';
 import { vaultNames } from '@scs/protocol/testing/genesis.ts';
@@ -40,7 +41,17 @@ const aTaskToEdit = async () => {
     return question.steps;
   };
   const filesOf = async (steps: readonly Step[]) => (await masters.answer(steps.at(-1)!)).answer.files;
-  return { served, masters, vaults, ask, filesOf };
+  /** Signs the first step of the Task's next spec, which gets no result. */
+  const begin = async (epsilon: string, spec: object, change: Partial<Step> = {}): Promise<Step> => {
+    const task = anAppliedTask({ ...TERMS, privacy: { ...TERMS.privacy, epsilon }, ...spec });
+    const question = { ...record, id: String(records.length).repeat(16), ...costOf(task) };
+    const step = { ...(await masters.sign(task, question, formerTasksOf(question, records))), ...change };
+    served.objects.put(taskOf(step));
+    served.nowMs += 1000;
+    records.push({ ...question, steps: [step] });
+    return step;
+  };
+  return { served, masters, vaults, ask, begin, filesOf };
 };
 
 test.each([COUNT, SUM])('each raise of the budget buys the difference, and the Secret has all: $sql', async (spec) => {
@@ -86,6 +97,31 @@ test('the answer stands only while the Task that it adds to does', async () => {
   const steps = await ask('0.5', COUNT);
   served.objects.remove('Task', taskOf(first!).metadata.name);
   expect(await failureOf(() => filesOf(steps))).toMatch(/^SignedTaskGone/);
+});
+
+const REFUSED = {
+  failure: { reason: 'VaultRefused', message: '', isFree: true, isPassing: false, mayPass: false, atMs: 0 },
+};
+
+test.each<[string, object, Partial<Step>]>([
+  ['a raise that was refused', COUNT, REFUSED],
+  ['a raise that still waits', COUNT, {}],
+  ['another statement that was refused', SUM, REFUSED],
+])('after %s, a smaller raise buys the difference', async (_, spec, outcome) => {
+  const { ask, begin } = await aTaskToEdit();
+  const before = await ask('0.3', COUNT);
+  await begin('0.9', spec, outcome);
+  const steps = await ask('0.5', COUNT);
+  expect(rhoOf([...before, ...steps])).toBeCloseTo(0.5 ** 2 / 2, 3);
+});
+
+test('a raise waits while the API server fails to show the earlier result', async () => {
+  const { ask, served } = await aTaskToEdit();
+  const before = await ask('0.3', COUNT);
+  served.replies.set(`${before[0]!.name}-result`, { status: 503, body: {} });
+  await expect(ask('0.5', COUNT)).rejects.toBeInstanceOf(ServerFailure);
+  served.replies.clear();
+  expect(rhoOf([...before, ...(await ask('0.5', COUNT))])).toBeCloseTo(0.5 ** 2 / 2, 3);
 });
 
 test('a schedule neither adds nor is added to', async () => {

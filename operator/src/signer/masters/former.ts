@@ -1,5 +1,6 @@
 /** Finds the Tasks of the question that an edit has replaced, so that a raised budget buys only the difference. */
-import { ScsError } from '@scs/client/core';
+import { isOutage } from '@scs/client/cluster';
+import { ignoring, ScsError } from '@scs/client/core';
 import { addsToOf } from '@scs/client/sql';
 import type { TaskProof } from '@scs/client/tasks';
 import type { Task } from '@scs/protocol/resources';
@@ -15,39 +16,44 @@ export const signedNamesOf = (tasks: readonly SignedName[]): SignedName[] =>
 
 const signedAtMs = ({ steps }: QuestionRecord): number => steps[0]?.signedAtMs ?? 0;
 
+/** A question's own Tasks that have not failed, after those that it added to. */
+const tasksOf = ({ steps }: QuestionRecord): SignedName[] =>
+  signedNamesOf([...(steps[0]?.former ?? []), ...steps.filter(({ failure }) => !failure)]);
+
 /**
- * The Tasks of the last other question under this name, and those that it added to. The oldest comes first. Each run of
- * a schedule is a new measurement, and may be pruned, so a schedule neither adds nor is added to.
+ * The Tasks of the last other question under this name that has any. The oldest comes first. Each run of a schedule is a
+ * new measurement, and may be pruned, so a schedule neither adds nor is added to.
  */
 export const formerTasksOf = (question: QuestionRecord, records: readonly QuestionRecord[]): SignedName[] => {
   const { id, namespace, name, schedule } = question;
   const others = records.filter((other) => other.id !== id && other.namespace === namespace && other.name === name);
-  const last = others.toSorted((a, b) => signedAtMs(a) - signedAtMs(b)).at(-1);
-  if (!last || (schedule ?? last.schedule) !== undefined || last.steps.some(({ failure }) => failure)) return [];
-  return signedNamesOf([...(last.steps[0]?.former ?? []), ...last.steps]);
+  const last = others.toSorted((a, b) => signedAtMs(a) - signedAtMs(b)).findLast((one) => tasksOf(one).length > 0);
+  return last && (schedule ?? last.schedule) === undefined ? tasksOf(last) : [];
 };
 
-/**
- * A new run does without the `candidates` unless it can use all of them. A run that has begun keeps those of its first
- * step. Throws ScsError.
- */
+/** Leaves out the candidates without a result. An outage says nothing of a result, and must not cost a whole budget. */
+const withResults = async (group: GroupClient, candidates: readonly SignedName[]): Promise<FormerTask[]> => {
+  const former: FormerTask[] = [];
+  for (const task of candidates)
+    try {
+      const proof = await verifiedProof(group, task);
+      if (await isWrongProof(group, proof)) return [];
+      former.push({ ...task, proof });
+    } catch (error) {
+      if (!(error instanceof ScsError) || isOutage(error)) throw error;
+    }
+  return former;
+};
+
+/** A new run takes what it can use of the `candidates`. A run that has begun keeps those of its first step. Throws ScsError. */
 export const verifiedFormer = async (
   group: GroupClient,
   { steps: [first] }: QuestionRecord,
   candidates: readonly SignedName[],
 ): Promise<FormerTask[]> => {
-  const former: FormerTask[] = [];
-  try {
-    for (const task of first ? (first.former ?? []) : candidates) {
-      const proof = await verifiedProof(group, task);
-      if (!first && (await isWrongProof(group, proof))) return [];
-      former.push({ ...task, proof });
-    }
-    return former;
-  } catch (error) {
-    if (error instanceof ScsError && (!first || error.code === 'SignedTaskGone')) return [];
-    throw error;
-  }
+  if (!first) return withResults(group, candidates);
+  const verified = (first.former ?? []).map(async (task) => ({ ...task, proof: await verifiedProof(group, task) }));
+  return (await Promise.all(verified).catch(ignoring('SignedTaskGone'))) ?? [];
 };
 
 /** The former Tasks whose numbers the answer of this one holds too. */

@@ -1,5 +1,6 @@
 /** A run borrows from the last run's answer, through the real port. */
 import { expect, test } from 'vitest';
+import { ServerFailure } from '@scs/client/cluster';
 import { openHistograms } from '@scs/client/internal/task/sealed-histograms.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { DAY_MS } from '@scs/protocol/core';
@@ -56,6 +57,12 @@ test.each<[string, Partial<Step>]>([
   const { sign, last } = await afterFirstRun(WEEKLY_SUM);
   const step = await sign({ attempt: 2, superseded: [{ ...last, ...change }] });
   expect([step.answers, step.lender]).toEqual([false, undefined]);
+});
+
+test('a run waits while the API server fails to show the last answer', async () => {
+  const { served, sign, nextRun } = await afterFirstRun(WEEKLY_SUM);
+  served.replies.set(`${NAME}-result`, { status: 503, body: {} });
+  await expect(sign(nextRun)).rejects.toBeInstanceOf(ServerFailure);
 });
 
 test('a run that began without a lender takes none later, and its quote allows for both Tasks', async () => {

@@ -1,4 +1,5 @@
 /** Finds the earlier answer whose histograms a run may borrow, so that a repeated question needs one Task. */
+import { isOutage } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
 import type { TaskProof } from '@scs/client/tasks';
 import type { QuestionRecord, Step } from '../records.ts';
@@ -13,7 +14,7 @@ const mayLend = ({ answer, failure, planner, parts }: Step): boolean =>
   answer !== undefined && !failure && planner !== undefined && !parts;
 
 /**
- * A new run takes the last good answer, and does without one that it can't read or that is wrong. A run that has
+ * A new run takes the last good answer, and does without one that is lost or wrong. A run that has
  * begun keeps the lender of its first step, unless that Task is gone. Throws ScsError.
  */
 export const lenderOf = async (
@@ -27,7 +28,8 @@ export const lenderOf = async (
     if (!first && (await isWrongProof(group, proof))) return undefined;
     return { name: step.name, signature: step.signature, proof };
   } catch (error) {
-    if (error instanceof ScsError && (!first || error.code === 'SignedTaskGone')) return undefined;
+    if (!(error instanceof ScsError) || isOutage(error)) throw error;
+    if (!first || error.code === 'SignedTaskGone') return undefined;
     throw error;
   }
 };

@@ -19,6 +19,7 @@ export { policyInForce, rulesInForce, withCatalogueHint, type RulesInForce } fro
 export { certifiedPolicy, checkCertified, openEpoch, versionsInForce } from '../governance/policy.ts';
 export { describeCause, ServerFailure } from '../kube-errors.ts';
 export { apiCaller, connect, MAX_TASKS, requestClusterObject, taskName, type KubeAccess } from '../kube/client.ts';
+export { isOutage } from '../kube/outage.ts';
 export { kubeConfig, Kubeconfig, ownKubeConfig } from '../kubeconfig/kubeconfig.ts';
 export { leafOf, taskFrom, tasksFrom, type SettlementObject, type TaskEvent } from '../kube/objects.ts';
 export {
