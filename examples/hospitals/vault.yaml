@@ -9,7 +9,6 @@ spec:
   domains:
     - { name: study.patient, usages: [analytics], classes: [query, train] }
   sizeBand: 2
-  backup: {}
   # The hospital's own systems write their exports to this claim.
   importVolumeClaim: exports
   sources:

@@ -35,7 +35,6 @@ test('the manifest names its actors, and has the smallest band that holds its pe
       { name: 'shop.product', disclosed: true },
     ],
     actors: ['roastery'],
-    backup: {},
     sizeBand: 2,
   });
   expect(out).toContain('sizeBand: 2 # up to 131072 people');

@@ -176,7 +176,6 @@ export const vaultNew = defineCommand({
       })),
       actors,
       ...(keyChanges.length > 0 && { keyChanges }),
-      backup: {},
     };
     const vault = { apiVersion: API_VERSION, kind: 'Vault', metadata: { name, namespace }, spec };
     invocation.out(yamlWithSizeBand(vault, sizeBand, rules.policy));
