@@ -180,7 +180,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - type
                 proof:
-                  description: Two masters votes and the path from the entry to the certified state root (N6).
+                  description: The votes of two masters, and the path from the entry to the certified state root (N6).
                   type: object
                   properties:
                     key:

@@ -39,7 +39,9 @@ const projected = {
   observedGeneration: ordinal.optional().describe('Generation of the spec that this status is about.'),
   height: ordinal.optional().describe('Height of the decided block that it shows.'),
   conditions: z.array(Condition).max(16).optional().describe('Conditions by type.'),
-  proof: Proof.optional().describe('Two masters votes and the path from the entry to the certified state root (N6).'),
+  proof: Proof.optional().describe(
+    'The votes of two masters, and the path from the entry to the certified state root (N6).',
+  ),
 };
 
 export const PolicyVersionSpec = z.object({
