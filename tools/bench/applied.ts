@@ -42,7 +42,7 @@ const SUM: Question = {
 
 type TaskObject = KubeObject & Pick<Task, 'status'> & { readonly spec: object };
 
-/** What the watch has shown of an applied Task's runs. */
+/** An applied Task's runs, as the watch has shown them. */
 interface Runs {
   readonly names: Set<string>;
   /** The heights of the runs' decisions, up to their results. */
