@@ -1,3 +1,5 @@
-/** Released Vaults refuse a newer command or option in these words, without a code of its own. */
+/** Released Vaults refuse a newer command, option or plan in these words, without a code of its own. */
 export const unknownUsageIn = (message: string): string | undefined =>
-  /^(Unknown option|unknown command)[^.;]*/.exec(message)?.[0];
+  message.startsWith('it is not a plan in canonical JSON')
+    ? "it can't read this plan"
+    : /^(Unknown option|unknown command)[^.;]*/.exec(message)?.[0];

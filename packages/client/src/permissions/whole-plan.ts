@@ -82,9 +82,12 @@ export const planOfLosses = (report: Report): ReportPlan | undefined => {
   return drafts.length > 0 ? assemble(overOf(report), drafts) : undefined;
 };
 
-/** Hashes ignore centring, which an approval must cover. */
+/** Hashes ignore centring and ties, which an approval must cover. */
 const approvalKeyOf = (aggregate: PrivateAggregate): string =>
-  JSON.stringify([aggregate.key, withCentredParts(aggregate).sums.map(({ of }) => of)]);
+  JSON.stringify([
+    aggregate.key,
+    withCentredParts(aggregate).sums.map(({ of, limitedBy, sharedBound }) => [of, limitedBy, sharedBound]),
+  ]);
 
 /**
  * Lists the aggregates without centring, and then those that it changes. A Task that asks for a part without its whole

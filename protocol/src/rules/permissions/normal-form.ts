@@ -16,6 +16,7 @@
  */
 import type { SignedPlan } from '../../sql/encoding.ts';
 import { isJoin } from '../../sql/join/plan.ts';
+import { isTied } from '../../sql/join/sensitivity.ts';
 import { isKeyBits, searchesKeys } from '../../sql/key-search.ts';
 import { cellCount } from '../../sql/layout.ts';
 import type { Constant, Expression } from '../../sql/plan-expressions.ts';
@@ -272,7 +273,9 @@ const sumsPiece = (release: Release, scope: Scope): Piece => {
   const people = sums.filter(({ of }) => isEverybody(of)).map((sum) => sumPart(sum, release, scope));
   const others = sums.filter(({ of }) => !isEverybody(of)).map((sum) => sumPart(sum, release, scope));
   const losses = sums.filter(({ hasLoss }) => hasLoss).map((sum) => termOf('loss', sumPart(sum, release, scope)));
-  const parts = [...people, ...others, ...pairsOf(others), ...losses];
+  // A submitter sees only the parts, and would otherwise take an approval without ties for one with them.
+  const ties = sums.filter(isTied).map((sum) => termOf('tie', sumPart(sum, release, scope)));
+  const parts = [...people, ...others, ...pairsOf(others), ...losses, ...ties];
   if (clipped) parts.push(clipped);
   return { parts, release };
 };
