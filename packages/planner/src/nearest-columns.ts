@@ -1,7 +1,17 @@
 /** Suggests statements that keep a refused join, and give up only the columns that it can't have. */
 import type { FuncCall, Node, SelectStmt } from 'libpg-query';
 import type { Table } from '@scs/protocol/sql';
-import { as, findAll, findOwn, functionName, integerNode, lastName, targetsOf, walk } from './postgres/syntax-tree.ts';
+import {
+  as,
+  findAll,
+  findOwn,
+  functionName,
+  integerNode,
+  lastName,
+  nameNodes,
+  targetsOf,
+  walk,
+} from './postgres/syntax-tree.ts';
 import type { Refusal } from './refusal.ts';
 
 interface Setting {
@@ -22,6 +32,11 @@ const takePercentiles = (select: SelectStmt, { parse }: Setting): void => {
     as('SortBy', percentile!.agg_order![0])!.node = call.args![0]!;
     Object.assign(call, percentile);
   }
+};
+
+/** Bands of a number have the same order by its mean as by its extremes. */
+const sortByMeans = ({ sortClause }: SelectStmt): void => {
+  for (const call of extremesIn(sortClause)) call.funcname = nameNodes('avg');
 };
 
 /** Drops expressions from the columns, GROUP BY and ORDER BY, and renumbers the rest. */
@@ -67,6 +82,7 @@ export const withOtherColumns = (given: SelectStmt, { location, detail }: Refusa
     return [changed((select) => drop(select, (node) => isSingleDecimal(node, setting)))];
   if (!walk(given).some(isRefused)) return [];
   return [
+    changed(sortByMeans),
     changed((select) => takePercentiles(select, setting)),
     changed((select) => drop(select, (node) => extremesIn(node).length > 0)),
   ];

@@ -20,6 +20,8 @@ const BUYS = 'payments p JOIN customers c ON c.customer_id = p.customer_id';
 const VIEWS = 'views v JOIN users u ON u.user_id = v.user_id';
 const OWN_TOUCHES = `${BUYS} JOIN users u ON u.email = c.email JOIN views v ON v.user_id = u.user_id AND seen_at <= paid_at`;
 
+const PATHS = `(SELECT s.email, channel, revenue, row_number() OVER (PARTITION BY sale_id ORDER BY shown_at) opens, row_number() OVER (PARTITION BY sale_id ORDER BY shown_at DESC) closes FROM ${TOUCHES}) t`;
+
 /** These are exact whether or not subjects share addresses. */
 const EXACT = lines(`
   SELECT count(DISTINCT u.email) FROM users u JOIN ads a ON a.email = u.email JOIN sales s ON s.email = u.email
@@ -42,6 +44,12 @@ const EXACT = lines(`
   SELECT channel, sum(1.0 / n), sum(revenue * (1.0 / n)), sum(revenue / n) FROM (SELECT revenue, channel, count(*) OVER (PARTITION BY sale_id) n FROM ads a JOIN sales s ON a.email = s.email AND shown <= sold) t GROUP BY 1
   SELECT channel, count(*) FROM (SELECT channel, count(*) OVER (PARTITION BY sale_id) touches, row_number() OVER (PARTITION BY sale_id ORDER BY shown_at, ad_id) n FROM ${TOUCHES}) t WHERE n = 1 GROUP BY 1
   SELECT channel, count(*) FROM (SELECT channel, row_number() OVER (PARTITION BY s.email ORDER BY sold_at, sale_id, shown_at DESC) n FROM sales s JOIN ads a USING (email)) t WHERE n = 1 GROUP BY 1
+  SELECT channel, count(*), sum(CASE WHEN opens = 1 THEN 1 ELSE 0 END), sum(CASE WHEN closes = 1 THEN revenue ELSE 0 END) FROM ${PATHS} GROUP BY 1
+  SELECT channel, avg(revenue) FILTER (WHERE opens = 1), count(DISTINCT CASE WHEN closes = 1 THEN email END), count(*) FILTER (WHERE opens = 1) FROM ${PATHS} GROUP BY 1
+  SELECT won = 0, count(*) FROM (SELECT email, channel, sum(CASE WHEN closes = 1 THEN 1 ELSE 0 END) won FROM ${PATHS} GROUP BY 1, 2) p GROUP BY 1
+  SELECT count(*), sum(CASE n WHEN 1 THEN 1 END) FROM (SELECT row_number() OVER (PARTITION BY s.email ORDER BY shown_at) n FROM ${TOUCHES}) t
+  SELECT count(*), count(CASE WHEN n = 1 THEN 1 END) FROM (SELECT rank() OVER (PARTITION BY s.email ORDER BY shown_at) n FROM ${TOUCHES}) t
+  SELECT channel, sum(weight / total) FROM (SELECT channel, weight, sum(weight) OVER (PARTITION BY sale_id) total FROM (SELECT sale_id, channel, CASE WHEN sold - shown < 7 THEN 1 ELSE 0.25 END weight FROM ads a JOIN sales s ON s.email = a.email AND shown <= sold) w) t GROUP BY 1
   SELECT tier, segment, count(*), count(DISTINCT coalesce(u.email, c.email)) FROM users u FULL JOIN customers c ON u.email = c.email GROUP BY 1, 2
   SELECT count(*), sum(cost), sum(revenue) FROM ads a FULL JOIN sales s ON s.email = a.email AND sold = shown
   SELECT kind, count(DISTINCT email), sum(v) FROM (SELECT email, 'ad' AS kind, cost AS v FROM ads UNION ALL SELECT email, 'sale', revenue * 1.5 FROM sales UNION ALL SELECT email, 'panel', 1 FROM panelists) e GROUP BY 1
@@ -95,6 +103,11 @@ const NOT_PRIVATE = [
     'SELECT min(revenue), tier, count(*) FROM users JOIN sales USING (email) GROUP BY 2 ORDER BY 3',
     "one person's value",
     'SELECT tier, count(*) FROM users JOIN sales USING (email) GROUP BY 1 ORDER BY 2',
+  ],
+  [
+    `SELECT score > 4, count(*) FROM ${BOTH} GROUP BY 1 ORDER BY min(score)`,
+    "one person's value",
+    'GROUP BY 1 ORDER BY avg(score)',
   ],
   [
     'SELECT sqrt(revenue) > score AS band, tier, sum(revenue) FROM users JOIN sales USING (email) GROUP BY band, 2 ORDER BY 1',
@@ -180,6 +193,11 @@ describe('where subjects share addresses', () => {
     [`SELECT count(*) FROM (SELECT sale_id, ad_id FROM ${TOUCHES} GROUP BY 1, 2) t`, 'ad_id'],
   ])('%s is refused at the key that would leave its Vault', (text, key) =>
     expect(shared.plan(text)).rejects.toThrow(new RegExp(`column ${text.indexOf(key) + 1}:[^]*${key} is a key`)),
+  );
+
+  test.each(['sum(CASE WHEN opens = 1 THEN 2 ELSE 1 END)', 'count(*) FILTER (WHERE opens <= 2)'])(
+    '%s needs more than the first rows',
+    (list) => expect(shared.plan(`SELECT ${list} FROM ${PATHS}`)).rejects.toThrow('rank of 1'),
   );
 
   test('a total of one table beside a join says whom it leaves out', async () => {

@@ -133,7 +133,7 @@ const carriedKeyRefusal = (key: string, tables: readonly Table[]): Refusal => {
   const declare = owners.some((table) => table.key?.includes(key))
     ? ''
     : ` If ${key} names one row, declare key: [${key}] in its table's file.`;
-  const message = msg`${key} is a key, which stays in its Vault. After a join across Vaults, it can be counted, and GROUP BY or PARTITION BY can take one key that names a single row of its table.${declare} Or use it in a subquery of its own table, with GROUP BY ${SUBJECT}, ${key}.`;
+  const message = msg`${key} is a key, which stays in its Vault. After a join across Vaults, it can be counted, and GROUP BY or PARTITION BY can take one key that names a single row of its table, but not from the right of a LEFT JOIN.${declare} Or use it in a subquery of its own table, with GROUP BY ${SUBJECT}, ${key}.`;
   return new Refusal('SqlUnsupported', message, undefined, { kind: 'carriedKey', column: key });
 };
 

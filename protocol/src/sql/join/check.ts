@@ -208,10 +208,15 @@ const checkJoinerRelations = (
 /** Refuses the types and functions for which the joiner has no gates. */
 const checkJoinerExpressions = ({ relations, statements }: JoinPlan): void => {
   const centring = centringConstants(statements);
+  for (const [{ op }, path] of nodesIn({ relations, statements }))
+    if (isRealFunction(op))
+      throw notInJoins(
+        `across Vaults, a person has whole numbers only, so ${op} can't follow the join; write its steps, as in CASE WHEN days < 7 THEN 1 WHEN days < 14 THEN 0.5 ELSE 0.25 END`,
+        path,
+      );
   for (const [node, path] of nodesIn({ relations, statements })) {
     if (centring.has(node)) continue;
-    if (node.op === 'toDecimal' || isRealFunction(node.op) || ('type' in node && node.type === 'decimal'))
-      throw notInJoins(HAS_FRACTIONS, path);
+    if (node.op === 'toDecimal' || ('type' in node && node.type === 'decimal')) throw notInJoins(HAS_FRACTIONS, path);
   }
   for (const [{ op }, path] of nodesIn({ relations, statements }))
     if (isTextFunction(op))

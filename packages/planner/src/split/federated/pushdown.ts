@@ -179,12 +179,12 @@ export const distinctKeyRefusal = ({ value }: Term): Refusal =>
     { kind: 'repeatedKey' },
   );
 
-/** Gives `part` where the condition holds, and else the term's value over no rows: 0 or NULL. */
-export const guarded = ({ fn, type }: Term, condition: Expression, part: Expression): Expression => {
-  if (isTrue(condition)) return part;
-  const overNoRows = fn.startsWith('count') ? integer(0) : constant(type, null);
-  return call('case', condition, part, overNoRows);
-};
+export const ofNoRows = ({ fn, type }: Term): Expression =>
+  fn.startsWith('count') ? integer(0) : constant(type, null);
+
+/** Gives `part` where the condition holds, and else the term's value over no rows. */
+export const guarded = (term: Term, condition: Expression, part: Expression): Expression =>
+  isTrue(condition) ? part : call('case', condition, part, ofNoRows(term));
 
 /** The term over a single row. */
 export const ofOneRow = (term: Term): Expression => {

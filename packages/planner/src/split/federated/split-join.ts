@@ -43,7 +43,7 @@ import { withCentredSums } from './centred-sums.ts';
 import { unrevisedFaults } from './unrevised-faults.ts';
 import { inWholeNumbers } from './whole-numbers.ts';
 import { clippingOf, pushIntoSlice, localUse, subjectLeavesVault } from './partial-aggregate.ts';
-import { withoutWindow } from './windows.ts';
+import { firstRowsApart, withoutWindow, type Window } from './windows.ts';
 import { groupedByTableKey, isDistinctAlready } from './keyed-rows.ts';
 import { mergedGroups, mergingFunction, withCountsOnce, type Merge } from './merged-groups.ts';
 import { splitPair } from './split-pair.ts';
@@ -54,6 +54,7 @@ import {
   isOne,
   leavesIn,
   mapTerm,
+  ofNoRows,
   ofOneRow,
   partition,
   readsOnly,
@@ -167,12 +168,12 @@ const splitAggregate = (
   };
 };
 
-/** Each input answers the whole request, and the joiner takes the rows of both. */
-const splitUnion = (splitter: Splitter, inputs: readonly PersonRelation[], pushdown: Pushdown): Parts => {
-  // Both inputs may have the same value of a key.
+/** Takes the rows of two answers to one request. */
+const united = (splitter: Splitter, pushdown: Pushdown, split: () => readonly Parts[]): Parts => {
+  // Both may have the same value of a key.
   const counted = pushdown.terms.find(({ fn }) => fn === 'countDistinct');
   if (counted) throw distinctKeyRefusal(counted);
-  const parts = inputs.map((input) => splitter.split(input, pushdown));
+  const parts = split();
   const columns = [...pushdown.keys, ...pushdown.terms].map(() => splitter.name());
   const trees = parts.map(({ tree, keys, terms }): RelationTree => {
     const values = [...keys, ...terms].map((value, i) => ({ name: columns[i]!, value }));
@@ -186,6 +187,19 @@ const splitUnion = (splitter: Splitter, inputs: readonly PersonRelation[], pushd
     terms: columns.slice(pushdown.keys.length).map(termOf),
     required: [],
   };
+};
+
+/** The first rows answer the terms that only they add to, and all rows answer the others. */
+const splitWindow = (splitter: Splitter, relation: PersonRelation, operator: Window, pushdown: Pushdown): Parts => {
+  const apart = firstRowsApart(relation, operator, pushdown);
+  if (!apart) return splitInPlaceOf(splitter, operator, withoutWindow(relation, operator, pushdown), pushdown);
+  const split = (): Parts[] => {
+    const all = splitter.split(relation, apart.all);
+    const first = splitter.split(relation, apart.first);
+    const terms = pushdown.terms.map((term) => first.terms[apart.first.terms.indexOf(term)] ?? ofNoRows(term));
+    return [all, { ...first, terms }];
+  };
+  return united(splitter, pushdown, split);
 };
 
 /** Pushes a request down through one operator, or into a slice if one can run the relation. */
@@ -208,9 +222,9 @@ const splitRelation = (splitter: Splitter, relation: PersonRelation, pushdown: P
   const use = localUse(relation);
   if (use) return pushIntoSlice(splitter, relation, use, pushdown);
   if (operator.op === 'aggregate') return splitAggregate(splitter, relation, operator, pushdown);
-  if (operator.op === 'window')
-    return splitInPlaceOf(splitter, operator, withoutWindow(relation, operator, pushdown), pushdown);
-  if (operator.op === 'union') return splitUnion(splitter, inputs, pushdown);
+  if (operator.op === 'window') return splitWindow(splitter, relation, operator, pushdown);
+  if (operator.op === 'union')
+    return united(splitter, pushdown, () => inputs.map((input) => splitter.split(input, pushdown)));
   if (operator.op === 'product') throw subjectLeavesVault(origins.get(operator));
   if (operator.op === 'pairing') return splitPair(splitter, relation, operator, pushdown);
   if (operator.op !== 'join')

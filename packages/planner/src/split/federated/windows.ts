@@ -6,16 +6,17 @@
  */
 import { msg } from '@scs/protocol/core';
 import type { Expression, WindowFunction } from '@scs/protocol/sql';
-import { assuming, valuesOf } from '../../algebra/facts.ts';
-import { aggregate, pairedWith, project, type PersonRelation } from '../../algebra/relation.ts';
-import { and, call, column, columnsIn, integer, origins } from '../../algebra/value.ts';
+import { assuming, valuesOf, type Facts } from '../../algebra/facts.ts';
+import { aggregate, isPerPerson, pairedWith, project, type PersonRelation } from '../../algebra/relation.ts';
+import { pointsOf } from '../../algebra/value-set.ts';
+import { and, call, column, columnsIn, integer, origins, TRUE } from '../../algebra/value.ts';
 import type { Sorting } from '../../algebra/window.ts';
 import { Refusal, SUBJECT } from '../../refusal.ts';
 import { belowProjections, firstRowsOf, hasOneRowFor, inInputOf, readsAll } from './first-rows.ts';
 import { keyedRowsOf } from './keyed-rows.ts';
-import { argumentsOf, overColumns, type Pushdown } from './pushdown.ts';
+import { argumentsOf, mapTerm, overColumns, replacing, type Pushdown, type Term } from './pushdown.ts';
 
-type Window = Extract<PersonRelation['operator'], { op: 'window' }>;
+export type Window = Extract<PersonRelation['operator'], { op: 'window' }>;
 
 const TIES_IN_A_KEY =
   'A key stays in its Vault, so the joiner cannot tell which rows tie in it. Leave the key out of ORDER BY, or write row_number() to keep one row.';
@@ -111,6 +112,47 @@ const withoutUnread = (relation: PersonRelation, read: readonly string[]): Perso
   return isUnread ? withoutUnread(inputs[0]!, read) : relation;
 };
 
+const holdsOnlyFirst = (condition: Expression, number: Expression, facts: Facts): boolean =>
+  valuesOf(number, assuming(facts, condition)).high === 1;
+
+/** Whether the rows whose `number` is above 1 leave the term as it is. */
+const addsNothingLater = ({ fn, value = TRUE, filter }: Term, number: Expression, facts: Facts): boolean => {
+  // A branch of CASE that no later row takes gets the result of ELSE.
+  const later = (one: Expression): Expression => {
+    if (!('args' in one)) return one;
+    const isUntaken = (i: number): boolean =>
+      one.op === 'case' && i % 2 === 1 && holdsOnlyFirst(one.args[i - 1]!, number, facts);
+    return { ...one, args: one.args.map((operand, i) => later(isUntaken(i) ? one.args.at(-1)! : operand)) };
+  };
+  const set = valuesOf(later(value), facts);
+  const isZero = fn === 'sum' && set.low === 0 && set.high === 0;
+  return holdsOnlyFirst(filter, number, facts) || isZero || pointsOf(set, 0) !== undefined;
+};
+
+/**
+ * Divides a request whose terms single out first rows, as sum(CASE WHEN n = 1 THEN revenue ELSE 0 END) does. Undefined
+ * if a later row can add to such a term, or if anything else reads the row's number.
+ */
+export const firstRowsApart = (
+  relation: PersonRelation,
+  { functions }: Window,
+  pushdown: Pushdown,
+): Readonly<Record<'all' | 'first', Pushdown>> | undefined => {
+  const { conditions, keys, terms } = pushdown;
+  const numbering = functions.find((one) => one.fn === 'rowNumber' || isRank(one));
+  // A join above takes a person's only row for one part.
+  if (!numbering || isPerPerson(relation)) return undefined;
+  const number = column(numbering.name);
+  const readsNumber = (values: readonly Expression[]): boolean => values.flatMap(columnsIn).includes(numbering.name);
+  const ofFirst = terms.filter((term) => readsNumber(argumentsOf(term)));
+  if (ofFirst.length === 0 || readsNumber([...conditions, ...keys])) return undefined;
+  if (!ofFirst.every((term) => addsNothingLater(term, number, relation.facts))) return undefined;
+  return {
+    all: { ...pushdown, terms: terms.map((term) => mapTerm(term, replacing([number], [integer(2)]))) },
+    first: { conditions: [...conditions, call('eq', number, integer(1))], keys, terms: ofFirst },
+  };
+};
+
 /** A relation without the window, which answers the request as well. Throws Refusal if there is none. */
 export const withoutWindow = (
   { inputs, facts, reach }: PersonRelation,
@@ -128,8 +170,7 @@ export const withoutWindow = (
   ];
   const input = withoutUnread(inputs[0]!, [...read, ...sorted.flatMap(columnsIn)]);
   const sorting = withoutTieBreakers(operator, input);
-  const isFirst =
-    functions.length === 1 && valuesOf(column(first.name), assuming(facts, and(...conditions))).high === 1;
+  const isFirst = functions.length === 1 && holdsOnlyFirst(and(...conditions), column(first.name), facts);
   const hasKey = isRank(first) && sorting.order.length < operator.order.length;
   const hasNoTies = first.fn === 'rowNumber' || (hasKey && areToldApart(input, sorted));
   const isOfAllRows = ({ fn, frame }: WindowFunction): boolean =>
@@ -142,6 +183,6 @@ export const withoutWindow = (
   if (isFirst && hasKey && !hasNoTies) throw new Refusal('SqlUnsupported', TIES_IN_A_KEY, origins.get(operator));
   if (reach !== 'vault' && ((isFirst && isRank(first)) || functions.every(isOfAllRows)))
     return withPartitionResults(input, { ...operator, functions });
-  const message = msg`Across Vaults, a window can aggregate a whole partition, or pick first rows by a row number or rank of 1 in WHERE. Any other window takes one table's own rows, before they are joined or grouped. Put it into a subquery of that table, with PARTITION BY ${SUBJECT}, vault.`;
+  const message = msg`Across Vaults, a window can aggregate a whole partition, or pick first rows by a row number or rank of 1, in WHERE or as in sum(CASE WHEN n = 1 THEN x END). Any other window takes one table's own rows, before they are joined or grouped. Put it into a subquery of that table, with PARTITION BY ${SUBJECT}, vault.`;
   throw new Refusal('SqlUnsupported', message, origins.get(operator));
 };
