@@ -23,7 +23,8 @@ export const givenFor = (expected: Expectations, name: string): string | undefin
 /** Throws UsageError. */
 export const peopleIn = (expected: Expectations): number | undefined => {
   if (expected['people'] === undefined) return undefined;
-  const people = Number(expected['people']);
+  // The forecast itself prints 20,000.
+  const people = Number(String(expected['people']).replaceAll(/,(?=\d{3}\b)/g, ''));
   if (Number.isInteger(people) && people > 0 && people <= MAX_PEOPLE) return people;
   throw new UsageError(msg`${mention('expect')} people takes a whole number, as in people=5000.`);
 };

@@ -70,9 +70,10 @@ test('a lift says what it can detect, under the figures of its field', async () 
     verdict: expect.stringMatching(/detects a lift of [\d.]+ points/),
     assumes: ['6,000 people.', 'A random holdout of 50%.', expect.stringContaining('"Expected of a lift"')],
   };
-  expect(await api.quote({ ...question, expect: 'people=6000; holdout = 50%;' })).toMatchObject({
-    estimate: { statements: [{ lifts: [lift] }] },
-  });
+  for (const typed of ['people=6000; holdout = 50%;', 'people=6,000, holdout=50%', 'people=6000 holdout=50%'])
+    expect(await api.quote({ ...question, expect: typed })).toMatchObject({
+      estimate: { statements: [{ lifts: [lift] }] },
+    });
   await expect(api.quote({ ...question, expect: 'people' })).rejects.toThrow('"Expected of a lift" takes NAME=VALUE');
 });
 

@@ -27,7 +27,7 @@ const expectedText = (error: ExpectedError): string => {
 };
 
 const Errors = ({ statements, suppressedBelow }: SqlEstimate) => (
-  <details open={statements.length <= MAX_UNFOLDED_STATEMENTS}>
+  <details open={statements.length <= MAX_UNFOLDED_STATEMENTS && !statements.some(({ lifts }) => lifts)}>
     <summary>Error in each cell, in 95 of 100 cases</summary>
     {statements.map(({ title, cells, errors }, i) => (
       <div>
@@ -36,7 +36,7 @@ const Errors = ({ statements, suppressedBelow }: SqlEstimate) => (
             <b>{title ?? `Statement ${i + 1}`}</b> <span class="quiet">{formatCount(cells, 'cell')}</span>
           </p>
         )}
-        <dl>
+        <dl class="errors">
           {[...Map.groupBy(errors, ({ column }) => column)].map(([column, columnErrors]) => (
             <>
               <dt>

@@ -16,9 +16,13 @@ export const LiftForecast = ({ column, verdict, assumes, smaller }: LiftView) =>
       What <code>{column}</code> can detect
     </summary>
     <div class="stack close">
-      <p>
-        <b>{verdict}</b> {assumes.length > 0 && 'That assumes:'}
-      </p>
+      {assumes.length > 0 ? (
+        <p>
+          <b>{verdict}</b> That assumes:
+        </p>
+      ) : (
+        <p class="quiet">{verdict}</p>
+      )}
       <List items={assumes} />
       {smaller && <p>{smaller.heading}</p>}
       <List items={smaller?.remedies ?? []} />
@@ -32,16 +36,25 @@ interface ExpectationsProps {
   readonly change: (text: string) => void;
 }
 
-/** A mistake in the field takes the estimate away. So the field stays once it was used, or nobody could fix it. */
+/**
+ * A mistake in the field takes the estimate away. So the field stays once it was used, or nobody could fix it. It belongs
+ * above the estimate, where it does not move while one types.
+ */
 export const LiftExpectations = ({ text, estimate, change }: ExpectationsProps) =>
   text !== undefined || estimate?.statements.some(({ lifts }) => lifts) ? (
-    <label class="field">
-      Expected of a lift
-      <input
-        type="text"
-        placeholder="people=20000; holdout=10%; rate=5%; lift=1.5"
-        value={text ?? ''}
-        onInput={(event) => change(event.currentTarget.value)}
-      />
-    </label>
+    <div class="stack close">
+      <label class="field">
+        Expected of a lift
+        <input
+          type="text"
+          aria-describedby="lift-example"
+          autocapitalize="none"
+          value={text ?? ''}
+          onInput={(event) => change(event.currentTarget.value)}
+        />
+      </label>
+      <p id="lift-example" class="quiet">
+        It changes only the forecast below. For example: <code>people=20000; holdout=10%; rate=5%; lift=1.5</code>
+      </p>
+    </div>
   ) : null;

@@ -95,6 +95,9 @@ const Workbench = ({ tables, ...around }: Around & { readonly tables: readonly T
             <FitFields question={draft} change={change} />
             <AskButton asker={asker} />
             <ProblemNotice problem={asker.problem} />
+            {!draft.fit && (
+              <LiftExpectations text={draft.expect} estimate={estimate} change={(expect) => change({ expect })} />
+            )}
             <div class={`stack ${quote.pending ? 'stale' : ''}`} aria-busy={quote.pending}>
               {isEmpty && (
                 <p class="quiet">Write a SELECT. Several, each with a comment as its title, make a report.</p>
@@ -107,9 +110,6 @@ const Workbench = ({ tables, ...around }: Around & { readonly tables: readonly T
               {estimate && <Estimate {...estimate} />}
               <ProblemNotice problem={estimate?.obstacle} />
             </div>
-            {!draft.fit && (
-              <LiftExpectations text={draft.expect} estimate={estimate} change={(expect) => change({ expect })} />
-            )}
             <Settings question={draft} namespace={namespace} usages={around.session.usages} change={change} />
           </Card>
         </div>

@@ -27,6 +27,9 @@ import { FIELD_RULES, typedInput, typedName } from '../field-problems.ts';
 import { request } from '../requests.ts';
 import { answerView, estimateView } from './sql-view.ts';
 
+/** A comma or a space before the next name serves as a semicolon does. */
+const BETWEEN_FIGURES = /[;,\s]+(?=[a-z]+\s*=)|;/;
+
 export interface SqlSources {
   readonly settings: ConsoleSettings;
   /** A group's `Session`, or a `Trial`. */
@@ -134,7 +137,7 @@ export const quoteOf = async (sources: SqlSources, input: unknown): Promise<Retu
       const options = fitOptionsOf(question.fit, optionsOf(question));
       return { estimate: fitEstimateView(await fitter.quoteFit(sourceOf(question), options)) };
     }
-    const expect = expectationsIn(question.expect?.split(';').filter((text) => text.trim()) ?? []);
+    const expect = expectationsIn(question.expect?.split(BETWEEN_FIGURES).filter((text) => text.trim()) ?? []);
     const quote = await session.quote(sourceOf(question), { ...optionsOf(question), expect });
     return { estimate: estimateView(quote, (await session.rules()).catalogue) };
   } catch (error) {
