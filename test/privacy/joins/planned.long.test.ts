@@ -127,6 +127,12 @@ test.each<[string, string, (plan: JoinPlan) => boolean]>([
        SELECT DISTINCT ON (m.email) campaign, spend FROM ${TOUCHES} ORDER BY m.email, day, contact_day) t GROUP BY 1`,
     hasText('limitedBy'),
   ],
+  [
+    'the first rows beside all rows',
+    `SELECT campaign, count(*), sum(CASE WHEN n = 1 THEN 1 ELSE 0 END) FROM (
+       SELECT campaign, row_number() OVER (PARTITION BY m.email ORDER BY contact_day) n FROM ${TOUCHES}) t GROUP BY 1`,
+    hasOperator('union'),
+  ],
   ...['row_number', 'rank'].map((fn): [string, string, (plan: JoinPlan) => boolean] => [
     `the first rows by ${fn}`,
     `SELECT campaign, count(*) FROM (
