@@ -43,8 +43,8 @@ const plainSumsOf = (sum: PrivateSum, relation: PersonRelation): PrivateSum[] =>
 
 /** A split sum's value in the unit of the statement. */
 const inOwnUnit = ({ of, divisor = 1 }: PrivateSum): Expression => {
-  const { value } = of as Extract<Contribution, { fn: 'sum' }>;
-  return divisor === 1 ? value : call('multiply', value, constant('decimal', String(1 / divisor)));
+  if (of.fn !== 'sum') throw new Error('The split of a sum is a sum.');
+  return divisor === 1 ? of.value : call('multiply', of.value, constant('decimal', String(1 / divisor)));
 };
 
 const replaced = (formula: Expression, values: ReadonlyMap<string, Expression>): Expression =>
