@@ -88,11 +88,13 @@ const reach = (_: Need, { id, purchases, day, visit, hasOneRetailer }: Names): s
   // An identifier matches people between Vaults, and is refused within one.
   const person = hasOneRetailer ? 'subject' : id;
   const purchaseCount = visit ? `count(DISTINCT ${visit})` : 'count(*)';
+  // Plain SQL would count all who have no identifier as one person, and a trial would report that difference.
+  const whereKnown = hasOneRetailer ? '' : ` WHERE ${id} IS NOT NULL`;
   return [
-    `-- Add WHERE to the subquery to count one product${day ? ' or one period' : ''}.
+    `-- Add a condition to the subquery to count one product${day ? ' or one period' : ''}.
 -- People by their number of purchases in all Vaults, where 5 stands for 5 or more
 SELECT least(n, 5) AS purchases, count(*) AS people
-FROM (SELECT ${person}, ${purchaseCount} AS n FROM ${purchases} GROUP BY 1) person
+FROM (SELECT ${person}, ${purchaseCount} AS n FROM ${purchases}${whereKnown} GROUP BY 1) person
 WHERE n > 0
 GROUP BY 1 ORDER BY 1;`,
   ];

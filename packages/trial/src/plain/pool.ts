@@ -122,6 +122,16 @@ const causesIn = async (sql: Sql, { table, rows, columns }: PooledRead): Promise
   return causes;
 };
 
+/** A sentence on the subjects who lack the identifier by which the statement matches people. */
+const unmatchedCauses = async (sql: Sql, { table, rows }: PooledRead, statement: PlainStatement): Promise<string[]> => {
+  const identifier = table.identifiers?.find(({ name }) => statement.needsColumn(name));
+  if (!identifier) return [];
+  const subjects = `SELECT 1 FROM (${rows}) WHERE subject IS NOT NULL GROUP BY vault, subject`;
+  const count = await countOf(sql, `${subjects} HAVING count(${quoteIdentifier(identifier.column)}) = 0`);
+  const cause = `A join leaves out each subject without ${identifier.name}, and ${table.name} has ${formatNumber(count)}.`;
+  return count > 0 ? [cause] : [];
+};
+
 const capCause = async (sql: Sql, reads: readonly PooledRead[]): Promise<string[]> => {
   const tables = new Set(reads.filter(({ table }) => !table.withoutPeople).map(({ rows }) => rows));
   const records = Array.from(tables, (rows) => `SELECT vault, subject FROM (${rows})`).join(' UNION ALL ');
@@ -179,7 +189,8 @@ export const poolOf = async (sql: Sql, statement: PlainStatement, stored: readon
   const { siteLocal, shared } = await siteKeys(sql, reads, statement);
   const causes = async (): Promise<string[]> => {
     const found = shared.map((name) => `People share values of ${name}, but as a key it belongs to one person.`);
-    for (const read of reads) found.push(...(await causesIn(sql, read)));
+    for (const read of reads)
+      found.push(...(await causesIn(sql, read)), ...(await unmatchedCauses(sql, read, statement)));
     return [...(await capCause(sql, reads)), ...new Set(found)];
   };
   const rows = await countOf(sql, reads.map((read) => `SELECT 1 FROM (${read.rows})`).join(' UNION ALL '));
