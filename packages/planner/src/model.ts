@@ -43,6 +43,8 @@ export interface PrivateSum extends Readonly<Omit<PresentedSum, 'isGuessed'>>, W
   readonly centredValues?: readonly Expression[];
   /** Set for centred values: the sum of the values themselves, whose histogram shows their size. */
   readonly uncentred?: Pick<PrivateSum, 'of' | 'label' | 'scale' | 'maxNorm' | 'rowLimit'>;
+  /** Set with `perRow`: the middle of the range of one row's value. */
+  readonly rowMiddle?: number;
   /** Set if a plan may add it up as a centred part. `of` and `maxNorm` are without that. */
   readonly centring?: PartCentring | undefined;
   /** Set if decimals were scaled to whole numbers. Dividing the sum by this undoes that. */

@@ -36,7 +36,11 @@ parent: global
 subject: member_id
 key: [ticket_id]
 joins: [${MEMBER}]
-columns: { ticket_id: key, price: { type: decimal, places: 2 }, email: { identifier: email, joins: [${DOMAIN}] } }`,
+columns:
+  ticket_id: key
+  price: { type: decimal, places: 2 }
+  seats: { type: integer, range: [2, 8] }
+  email: { identifier: email, joins: [${DOMAIN}] }`,
   'tables.yaml',
   'CatalogueInvalid',
   withMembers,
@@ -51,10 +55,11 @@ const recordsOf = (vault: number, subject: string, identifier: string): TestReco
     const who = { subject, [EMAIL]: identifier };
     if (vault > 0)
       return [{ ...who, 'purchase.day': day, 'purchase.cents': (-1) ** i * 900_000, 'purchase.basket': subject + day }];
+    const ticket = { [`${TICKET}.price`]: 150 + i, [`${TICKET}.seats`]: subject === ANN ? 8 : 2 };
     return [
       { ...who, [TABLE_COLUMN]: BRAND, 'contact.campaign': CAMPAIGNS[i], 'contact.day': day },
       { ...who, [TABLE_COLUMN]: MEMBER, [`${MEMBER}.tier`]: subject === ANN ? 'c' : ['a', 'b'][i % 2] },
-      { ...who, [TABLE_COLUMN]: TICKET, [`${TICKET}.ticket_id`]: subject, [`${TICKET}.price`]: 150 + i },
+      { ...who, [TABLE_COLUMN]: TICKET, [`${TICKET}.ticket_id`]: subject, ...ticket },
     ];
   });
 /** Bob is in every Vault, and Cyd in all but the last. */
@@ -170,6 +175,12 @@ test.each<[string, string, (plan: JoinPlan) => boolean]>([
     `SELECT tier, sample_avg(bought) FROM (
        SELECT m.email, tier, least(count(spend), 1) AS bought FROM ${OWN} LEFT JOIN purchase p ON p.email = m.email GROUP BY 1, 2) t
      GROUP BY 1`,
+    hasText('limitedBy'),
+  ],
+  [
+    'a mean over several rows',
+    `SELECT tier, avg(seats) FROM ticket t JOIN member m ON m.member_id = t.member_id
+     WHERE m.email IN (SELECT email FROM purchase) AND m.email IN (SELECT email FROM contact) GROUP BY 1`,
     hasText('limitedBy'),
   ],
   [

@@ -34,6 +34,7 @@ import {
   SqlError,
   sumsStatement,
   withCentredParts,
+  withoutRowParts,
   withLossesOf,
   type DraftStatement,
   type PrivateAggregate,
@@ -58,6 +59,9 @@ const sizingStatements = ({ relation, dimensions, sums, block }: PrivateAggregat
   return [{ relation, statement: { kind: 'lengths', dimensions: [...dimensions], histograms } }];
 };
 
+const approvedAggregates = ({ statements }: Report): PrivateAggregate[] =>
+  distinctAggregates(statements).map(withoutRowParts);
+
 const draftsOf = (aggregate: PrivateAggregate): DraftStatement[] => [
   sumsStatement(withCentredParts(aggregate)),
   ...sizingStatements(aggregate),
@@ -67,12 +71,12 @@ const draftsOf = (aggregate: PrivateAggregate): DraftStatement[] => [
  * One plan with all that any Task of the report reads and releases. Its bounds are placeholders.
  */
 export const wholePlan = (report: Report): ReportPlan | undefined => {
-  const drafts = distinctAggregates(report.statements).flatMap(draftsOf);
+  const drafts = approvedAggregates(report).flatMap(draftsOf);
   return drafts.length > 0 ? assemble(overOf(report), drafts) : undefined;
 };
 
 const lossDraftsOf = (report: Report): DraftStatement[] =>
-  (report.measuresLosses ? distinctAggregates(report.statements) : [])
+  (report.measuresLosses ? approvedAggregates(report) : [])
     .filter((aggregate) => measurableSums(aggregate).length > 0)
     .map((aggregate) => withLossesOf(sumsStatement(withCentredParts(aggregate)), measurableSums(aggregate)));
 
@@ -91,7 +95,7 @@ const approvalKeyOf = (aggregate: PrivateAggregate): string =>
  * does not centre it. The uncentred ones are left out if one plan has no room for both.
  */
 const withUncentredParts = (report: Report, catalogue: Catalogue): PrivateAggregate[] => {
-  const aggregates = distinctAggregates(report.statements);
+  const aggregates = approvedAggregates(report);
   const centred = aggregates.filter(({ sums }) => sums.some(({ centring }) => centring));
   if (centred.length === 0) return aggregates;
   const plain = aggregates.map((one) => ({ ...one, sums: one.sums.map(({ centring: _centring, ...sum }) => sum) }));

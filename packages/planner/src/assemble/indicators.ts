@@ -6,6 +6,7 @@ import { isPerPerson, type PersonRelation } from '../algebra/relation.ts';
 import { and, isNotNull, keyOf, TRUE } from '../algebra/value.ts';
 import { asUnique } from '../algebra/window.ts';
 import type { Measure, OutputColumn, PlannedStatement, PrivateAggregate, PrivateSum } from '../model.ts';
+import { withRowParts } from './row-parts.ts';
 import { withSharedBounds } from './shared-bounds.ts';
 import { isMeasured, sizedAs } from './sums-statements.ts';
 import { indicatorOf, type Indicator } from '../algebra/indicator.ts';
@@ -112,6 +113,6 @@ const sumsWithParts = (aggregate: PrivateAggregate, columns: readonly OutputColu
 export const withCentredIndicators = (statement: PlannedStatement): PlannedStatement => ({
   ...statement,
   aggregates: statement.aggregates.map((one) =>
-    withSharedBounds({ ...one, sums: sumsWithParts(one, statement.columns) }),
+    withSharedBounds(withRowParts({ ...one, sums: sumsWithParts(one, statement.columns) })),
   ),
 });

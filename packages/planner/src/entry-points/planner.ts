@@ -83,3 +83,4 @@ export { OLDEST_PLANNER, PLANNER_VERSION, plannersFrom, plansWith } from '../ver
 export { textWithScores } from '../parse/score-text.ts';
 export { fitsOnePlan } from '../assemble/check-plan.ts';
 export { unrevisedFaults } from '../split/federated/unrevised-faults.ts';
+export { isRowPart, withoutRowParts } from '../assemble/row-parts.ts';

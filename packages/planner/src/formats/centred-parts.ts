@@ -14,7 +14,7 @@ import type { Contribution, Expression } from '@scs/protocol/sql';
 export interface PartCentring {
   /** The index of the whole among the statement's sums. */
   readonly whole: number;
-  /** Half of the amount that a person of the part adds. */
+  /** Half of the amount that a person of the part adds. If the whole counts rows, the middle of a row's range. */
   readonly middle: number;
 }
 

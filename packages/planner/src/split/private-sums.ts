@@ -16,6 +16,7 @@ import type { Scope } from '../bind/scope.ts';
 import type { ValueSet } from '../algebra/value-set.ts';
 import { and, call, filterField, isNotNull, isTrue, TRUE, type Value } from '../algebra/value.ts';
 import { indicatorOf } from '../algebra/indicator.ts';
+import { centringOf } from '../formats/centring.ts';
 import { plansWith } from '../version.ts';
 import { hasOneJoinedRow } from './federated/single-rows.ts';
 
@@ -194,7 +195,9 @@ export class PrivateSums {
     const areDeclared = statistic.kind !== 'sampleMean' && moments.every(({ set }) => isDeclaredRange(set, relation));
     if (!areShares && !areDeclared) return;
     // A sum that an earlier measure has tied keeps its `perRow`.
-    for (const { index, set } of moments)
-      this.list[index] = { perRow: { count, most: Math.max(-set.low, set.high) }, ...this.list[index]! };
+    for (const { index, set } of moments) {
+      const perRow = { count, most: Math.max(-set.low, set.high) };
+      this.list[index] = { perRow, rowMiddle: centringOf(set).middle, ...this.list[index]! };
+    }
   }
 }

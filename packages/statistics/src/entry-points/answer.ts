@@ -16,7 +16,7 @@ export { populationOf, squaredPopulation, type Population, type SumLimits } from
 export { combinedAnswer, combinedEstimate } from '../answer/combination.ts';
 export { withHiddenPeople } from '../answer/intervals/hidden-people.ts';
 export { binWeights } from '../answer/estimate/damped-bins.ts';
-export { centringAt, releasedSum } from '../answer/estimate/parts.ts';
+export { centringAt, releasedSum, rowCentringAt } from '../answer/estimate/parts.ts';
 export { quantileEstimate, quantileInterval } from '../answer/estimate/quantile.ts';
 export { estimatedSums, type DerivableAnswer } from '../answer/estimate/roll-up.ts';
 export { isAdditive } from '../answer/estimate/statistics.ts';

@@ -13,6 +13,10 @@ type Released = Pick<AggregateAnswer, 'sums' | 'planned'>;
 export const centringAt = ({ planned }: Pick<Released, 'planned'>, index: number): PartCentring | undefined =>
   planned && partIn(planned.sums[index]!.of, planned.sums);
 
+/** Set for a sum that is centred on a count of rows. Only such parts are clipped with their whole. */
+export const rowCentringAt = (answer: Pick<Released, 'planned'>, index: number): PartCentring | undefined =>
+  answer.planned?.sums[index]!.sharedFactor === undefined ? undefined : centringAt(answer, index);
+
 /** A released sum with the deviation of its noise. A centred part gets its whole's half back. */
 export const releasedSum = (answer: Released, index: number): Estimate => {
   const { sums } = answer;
@@ -39,12 +43,42 @@ export const withWhole = (sum: EstimatedSum, sums: readonly TrueSum[]): Estimate
   };
 };
 
+/** The noise of each simulated run, if the sum at `index` is released as `noised`. */
+type NoiseOf = (index: number, noised: Estimate, cell: number) => readonly number[];
+
+/**
+ * A part of rows is estimated as a plain sum, since its losses are those of one. That estimate draws all its noise anew,
+ * so the whole's share of it is replaced by the whole's own draws.
+ */
+const withNoiseOfWhole = (
+  sum: EstimatedSum,
+  index: number,
+  { whole, middle }: PartCentring,
+  answer: Released,
+  noiseOf: NoiseOf,
+): EstimatedSum['draws'] => {
+  const plain = releasedSum(answer, index);
+  return (cell) => {
+    const drawnAnew = noiseOf(index, plain, cell);
+    const ofPart = noiseOf(index, answer.sums[index]!, cell);
+    const ofWhole = noiseOf(whole, answer.sums[whole]!, cell);
+    const growth = sum.value(cell) / plain.values[cell]! || 1;
+    return sum
+      .draws(cell)
+      .map((draw, run) => draw + growth * (ofPart[run]! + middle * ofWhole[run]! - drawnAnew[run]!));
+  };
+};
+
 /** Restores the parts among the estimates of an answer's sums. */
-export const withParts = (sums: readonly EstimatedSum[], answer: Released): EstimatedSum[] =>
+export const withParts = (sums: readonly EstimatedSum[], answer: Released, noiseOf: NoiseOf): EstimatedSum[] =>
   sums.map((sum, index) => {
     const centring = centringAt(answer, index);
     if (!centring) return sum;
-    return withWhole({ ...sum, noised: releasedSum(answer, index), part: { ...centring, centred: sum } }, sums);
+    const noised = releasedSum(answer, index);
+    if (!rowCentringAt(answer, index)) return withWhole({ ...sum, noised, part: { ...centring, centred: sum } }, sums);
+    const restored = { ...sum, noised, draws: withNoiseOfWhole(sum, index, centring, answer, noiseOf) };
+    const centred = combined((read) => read(restored) - centring.middle * read(sums[centring.whole]!));
+    return { ...restored, part: { ...centring, centred } };
   });
 
 /** Returns the `widened` sums, but widens each part by its share of its whole's widening. */

@@ -28,7 +28,7 @@ import {
 } from '../clipping/restored-sum.ts';
 import type { AggregateAnswer, Bias, EstimatedSum, NoEstimate, PlainSum } from '../sums.ts';
 import { isAdditive } from './statistics.ts';
-import { withParts } from './parts.ts';
+import { releasedSum, rowCentringAt, withParts } from './parts.ts';
 
 /** An aggregate with its answer. Both lists have one item for each sum. */
 interface ClippedTable {
@@ -214,7 +214,10 @@ export const trueSumsOf = (
   seed: number,
   lossSeed?: (indices: readonly number[]) => number | undefined,
 ): EstimatedSum[] => {
-  const plain = answer.sums.map((_, index) => plainSum(aggregate, answer, index));
+  const plain = answer.sums.map((_, index) => ({
+    ...plainSum(aggregate, answer, index),
+    ...(rowCentringAt(answer, index) && { released: releasedSum(answer, index) }),
+  }));
   const clipped = plain.map(({ released }, index) => noisedSum(released, seedOfSum(seed, index)));
   const table = { aggregate, answer, seed, plain, clipped };
 
@@ -241,5 +244,9 @@ export const trueSumsOf = (
     const weights = answer.weights?.[index];
     return weights ? dividedByWeights(sum, weights) : sum;
   });
-  return withParts(estimated, answer);
+  return withParts(estimated, answer, (index, noised, cell) =>
+    noisedSum(noised, seedOfSum(seed, index))
+      .draws(cell)
+      .map((draw) => draw - noised.values[cell]!),
+  );
 };

@@ -32,6 +32,7 @@ import {
 import {
   hasKnownBound,
   isMeasured,
+  isRowPart,
   sizedAs,
   WIDE_RANGE,
   type PlannedStatement,
@@ -127,6 +128,10 @@ export const cellsIn = ({ dimensions }: PrivateAggregate): number => cellCount({
 /** The cells over which people can spread. Found keys may leave fewer than were planned. */
 export const possibleCellsIn = (aggregate: PrivateAggregate): number =>
   Math.min(cellsIn(aggregate), aggregate.possibleCells ?? Infinity);
+
+/** The share of its bound that a part keeps if it is centred. */
+export const centredShare = ({ centring, perRow }: PrivateSum): number =>
+  centring && perRow ? 1 - Math.abs(centring.middle) / perRow.most : 1 / 2;
 
 /** The deviation of a sum's noise for each unit of its bound. */
 export const unitNoise = (rho: number, draws: number): number => Math.sqrt(draws / (2 * rho));
@@ -310,7 +315,8 @@ const perRowBound = (bounding: Bounding, index: number, own: SumBound, { sum, on
   const bound = onGrid(Math.min(plannedRows * mostPerRow, MAX_BOUND));
   // A row limit leaves a guessed bound little room to be wrong.
   const isTrusted = !own.choice?.isFaint || sum.limit !== undefined;
-  const mayGain = !own.choice || (isTrusted && own.bound * RANGE_CHOICE.leastGainOverRows < bound);
+  const inPlan = isRowPart(aggregate, index) && !setting.needsApproval ? centredShare(sum) * bound : bound;
+  const mayGain = !own.choice || (isTrusted && own.bound * RANGE_CHOICE.leastGainOverRows < inPlan);
   if (mayGain && mayNarrowRange(aggregate, index) && !setting.keepsRanges) return own;
   return { bound, source: 'perRow', leader };
 };

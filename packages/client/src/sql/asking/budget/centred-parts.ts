@@ -3,10 +3,10 @@
  * of its whole's noise, so it gains only if the whole has enough budget. In a join, the noise of tied sums also depends
  * on each other's budgets.
  */
-import { isMeasured, type PrivateAggregate } from '@scs/planner';
+import { isMeasured, isRowPart, type PrivateAggregate } from '@scs/planner';
 import { binCount, isSigned, isTied, noiseFactor } from '@scs/protocol/sql';
 import { total } from '@scs/statistics/numbers';
-import { cellsIn, type SumBudget } from '../bounds/sum-bound.ts';
+import { cellsIn, centredShare, type Setting, type SumBudget } from '../bounds/sum-bound.ts';
 
 /**
  * The rho of each sum. A count of people that is not shown has little. If it is a whole, it and its
@@ -40,22 +40,34 @@ const withTiedNoise = (aggregate: PrivateAggregate, sums: readonly SumBudget[]):
     const { sum, rho } = one;
     const sensitivity = sensitivities[i]!;
     if (!sum.centring) return sensitivity === sum.sensitivity ? one : { ...one, sum: { ...sum, sensitivity } };
-    const ofWhole = rho / sums[sum.centring.whole]!.rho;
-    return { ...one, centredNoise: Math.sqrt((sensitivity / sum.sensitivity) ** 2 + ofWhole) / 2 };
+    const whole = sums[sum.centring.whole]!;
+    const share = centredShare(sum);
+    const ofWhole = (1 - share) * whole.sum.sensitivity * Math.sqrt(rho / whole.rho);
+    return { ...one, centredNoise: Math.hypot(share * sensitivity, ofWhole) / sum.sensitivity };
   });
 };
+
+const uncentred = (one: SumBudget): SumBudget => ({ ...one, sum: { ...one.sum, centring: undefined } });
 
 /**
  * Centres all parts, or none if one would lose by it. An approval covers only those two plans. The
  * total rho stays the same.
  */
-export const centredBudgets = (aggregate: PrivateAggregate, sums: readonly SumBudget[]): readonly SumBudget[] => {
+export const centredBudgets = (
+  aggregate: PrivateAggregate,
+  bounded: readonly SumBudget[],
+  { needsApproval }: Setting,
+): readonly SumBudget[] => {
+  // Under a bound of its own, a sum's rows may lie anywhere in their range, and the joiner would cut them.
+  const staysPlain = ({ source }: SumBudget, i: number): boolean =>
+    isRowPart(aggregate, i) && (source !== 'perRow' || needsApproval === true);
+  const sums = bounded.map((one, i) => (staysPlain(one, i) ? uncentred(one) : one));
   const rhos = pooledRhos(aggregate, sums);
   const pooled = sums.map((one, i) => ({ ...one, rho: rhos[i]! }));
   const centred = withTiedNoise(aggregate, pooled);
   const gains = ({ centredNoise, rho, source }: SumBudget, i: number): boolean =>
-    centredNoise === undefined || (source === 'statement' && centredNoise ** 2 / rho <= 1 / sums[i]!.rho);
+    centredNoise === undefined ||
+    ((source === 'statement' || isRowPart(aggregate, i)) && centredNoise ** 2 / rho <= 1 / sums[i]!.rho);
   if (centred.every(gains)) return centred;
-  const plain = sums.map((one) => ({ ...one, sum: { ...one.sum, centring: undefined } }));
-  return aggregate.isJoined ? withTiedNoise(aggregate, plain) : sums;
+  return aggregate.isJoined ? withTiedNoise(aggregate, sums.map(uncentred)) : sums;
 };

@@ -69,6 +69,7 @@ test.each([
 test("a rate of a half has only its centred sum's error", () => {
   const rate = {
     sums: [{}, { centring: { whole: 0, middle: 0.5 } }],
+    factors: [],
     block: { measures: [{ sums: [0, 1] }], quotients: [] },
   };
   // The whole is 1000 ±10, and the centred sum 0 ±5. So the part is 500 ±7.07.

@@ -16,10 +16,17 @@ import {
   type NormHistogram,
 } from '@scs/statistics/answer';
 import { centringOf, momentsAt, type Moments } from '@scs/planner/formats';
-import { isOfPlainSums, type Measure, type PrivateAggregate } from '@scs/planner';
+import { isOfPlainSums, isRowPart, type Measure, type PrivateAggregate, type PrivateSum } from '@scs/planner';
 import { CELL_SIZE, LOSS } from '@scs/statistics/tuning';
 import { choiceNear, distanceFromMiddle, withoutFarTails } from '../bounds/choose-bound.ts';
-import { possibleCellsIn, halfWidthAt, unitNoise, type Setting, type SumBudget } from '../bounds/sum-bound.ts';
+import {
+  centredShare,
+  possibleCellsIn,
+  halfWidthAt,
+  unitNoise,
+  type Setting,
+  type SumBudget,
+} from '../bounds/sum-bound.ts';
 import { typicalCell, type EarlierResult, type EarlierResults } from '../stored/earlier-results.ts';
 import type { ReleasedAnswer } from '../stored/reuse.ts';
 import { evenBudget, type Basis } from './split.ts';
@@ -252,9 +259,12 @@ export const storedErrors = (
     return halfWidth / Math.max(size, expected ?? 0);
   });
 
-/** Under equal budgets, half of a centred part's variance is its whole's, and partly cancels. */
-const rateError = (ofPart = NaN, ofWhole = NaN): number =>
-  Math.hypot(Math.SQRT1_2 * ofPart, Math.SQRT1_2 * ofPart - ofWhole);
+/** Under equal budgets, a centred part's error has a share from its whole's noise, which partly cancels. */
+const rateError = (part: PrivateSum, ofPart = NaN, ofWhole = NaN): number => {
+  const share = centredShare(part);
+  const perBound = ofPart / Math.hypot(share, 1 - share);
+  return Math.hypot(share * perBound, (1 - share) * perBound - ofWhole);
+};
 
 /**
  * The largest error of the aggregate's measures and their quotients. A mean has that of its sum and of its count, and
@@ -268,8 +278,11 @@ export const worstError = (
   const { measures, quotients } = aggregate.block;
   const errorOf = ({ sums, ranges }: Pick<Measure, 'sums' | 'ranges'>): number => {
     const last = sums.at(-1)!;
-    const centring = stored ? centringAt(stored, last) : aggregate.sums[last]!.centring;
-    if (centring && centring.whole === sums[0]) return rateError(errors[last], errors[centring.whole]);
+    const part = aggregate.sums[last]!;
+    // Only its bound decides whether a part of rows is centred, so its price does not count on that.
+    const planned = isRowPart(aggregate, last) ? undefined : part.centring;
+    const centring = stored ? centringAt(stored, last) : planned;
+    if (centring && centring.whole === sums[0]) return rateError(part, errors[last], errors[centring.whole]);
     // A measure with ranges is centred, and its first sum is the count.
     const counted = ranges ? sums.slice(1) : sums;
     return Math.hypot(...counted.map((index) => errors[index] ?? NaN));

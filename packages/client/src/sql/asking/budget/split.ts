@@ -10,6 +10,7 @@ import {
   assemble,
   distinctAggregates,
   isMeasured,
+  isRowPart,
   sumsStatement,
   withCentredParts,
   type Over,
@@ -142,7 +143,7 @@ const aggregateBudget = (aggregate: PrivateAggregate, wanted: readonly number[],
     rho: BUDGET_SPLIT.cellLosses * rhos[sum]!,
   }));
   const rho = total([scaledDown, clipped, ...rhos, ...losses.map((loss) => loss.rho)]);
-  return { aggregate, sums: centredBudgets(aggregate, sums), scaledDown, clipped, losses, rho };
+  return { aggregate, sums: centredBudgets(aggregate, sums, basis.setting), scaledDown, clipped, losses, rho };
 };
 
 /** Each statement gets an equal share of the budget, and within it each aggregate. */
@@ -191,10 +192,25 @@ export const budgetForAccuracy = (even: AggregateBudget, within: number, basis: 
     return (basis.setting.draws * (widthPerNoise / inUnitOf(sum, within)) ** 2) / 2;
   });
   const budget = aggregateBudget(aggregate, needed, basis);
-  const sums = budget.sums.map((sum, i) =>
-    isMeasured(aggregate, i) ? { ...even.sums[i]!, sum: sum.sum, rho: sum.rho, centredNoise: sum.centredNoise } : sum,
-  );
+  const sums = budget.sums.map((one, i) => {
+    const kept = even.sums[i]!;
+    // A sum that keeps a bound of its own can't be centred on its rows.
+    const centredNoise = kept.source === one.source ? one.centredNoise : undefined;
+    return isMeasured(aggregate, i) ? { ...kept, sum: one.sum, rho: one.rho, centredNoise } : one;
+  });
   return { ...budget, sums };
+};
+
+/** The index of the count of rows on which the plan centres this sum, if it does. */
+const centringRowsOf = ({ aggregate, sums }: AggregateBudget, index: number): number | undefined =>
+  sums[index]!.centredNoise && isRowPart(aggregate, index) ? aggregate.sums[index]!.centring!.whole : undefined;
+
+/** A part of rows takes its count's bound as the plan has it, or the joiner would cut values at the range's ends. */
+const plannedBound = (budget: AggregateBudget, index: number): number => {
+  const { bound, centredNoise, sum } = budget.sums[index]!;
+  const rows = centringRowsOf(budget, index);
+  if (rows === undefined) return centredNoise ? bound / 2 : bound;
+  return Number(boundText(budget.sums[rows]!.bound)) * (sum.perRow!.most - Math.abs(sum.centring!.middle));
 };
 
 /**
@@ -212,13 +228,11 @@ export const sumsPlan = (over: Over, budgets: readonly AggregateBudget[]): Repor
     }));
     return sumsStatement(
       withCentredParts({ ...aggregate, sums: planned }),
-      sums.map(({ bound, rho, centredNoise }) => ({
-        length: boundText(centredNoise ? bound / 2 : bound),
-        weight: weight(rho),
-      })),
+      sums.map(({ rho }, i) => ({ length: boundText(plannedBound(budget, i)), weight: weight(rho) })),
       scaledDownCounts(budget).map((count) => ({ sums: count.sums, weight: weight(count.rho) })),
       weight(clipped),
-      budget.losses.map(({ sum, rho }) => ({ sum, weight: weight(rho) })),
+      // A centred sum's loss would not show how much of a cell is lost. Its rows lose the same people.
+      budget.losses.map(({ sum, rho }) => ({ sum: centringRowsOf(budget, sum) ?? sum, weight: weight(rho) })),
     );
   });
   return assemble(over, drafts);

@@ -23,6 +23,7 @@ import {
   combinedAnswer,
   combinedEstimate,
   releasedSum,
+  rowCentringAt,
   type AggregateSource,
   type DerivableAnswer,
   type NormHistogram,
@@ -95,9 +96,13 @@ export const aggregateKeys = readOnce((plan: ReportPlan) =>
 export const answersOf = (release: ReleasedTask): ReturnType<typeof readAnswers> =>
   readAnswers(release.plan, { ...release, vaults: noiseDraws(release) });
 
-/** A sum's bound. A centred part has half of it in the plan. */
-const boundAt = (planned: SumsStatement, index: number): number =>
-  Number(planned.sums[index]!.length) * (centringAt({ planned }, index) ? 2 : 1);
+/** A sum's bound. A centred part has half of it in the plan, and a part of rows lacks the middle of each row. */
+const boundAt = (planned: SumsStatement, index: number): number => {
+  const lengthAt = (at: number): number => Number(planned.sums[at]!.length);
+  const ofRows = rowCentringAt({ planned }, index);
+  if (ofRows) return lengthAt(index) + Math.abs(ofRows.middle) * lengthAt(ofRows.whole);
+  return lengthAt(index) * (centringAt({ planned }, index) ? 2 : 1);
+};
 
 /** The rho of each noised vector that `isWanted` picks, in the order of the plan. */
 export const rhoOfVectors = (
