@@ -6,7 +6,7 @@ import type { Setting } from '@scs/client/internal/sql/asking/bounds/sum-bound.t
 import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { withTableFile } from '@scs/client/tables';
-import { snapshotOfRows } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
+import { snapshotOfRows, type TestRecord } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import { planMismatch, planReport } from '@scs/planner';
 import { encodeSqlPlan, tablesOf } from '@scs/protocol/sql';
 import { total } from '@scs/statistics/numbers';
@@ -47,7 +47,7 @@ const READINGS = EMAILS.flatMap((email) =>
 
 const ending = new AsyncDisposableStack();
 afterAll(() => ending.disposeAsync());
-const vaultOf = async (domain: string, rows: readonly { readonly email: string }[]) => {
+const vaultOf = async (domain: string, rows: readonly TestRecord[]) => {
   const records = rows.map(({ email, ...values }) => ({
     subject: email,
     [tablesOf(catalogue)[0]!.identifiers![0]!.column]: email,
