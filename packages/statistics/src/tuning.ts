@@ -193,11 +193,8 @@ export const HIDDEN_PEOPLE = {
   deviations: 3,
   /** A group that stands out further fills so many neighbouring bins. */
   widths: [1, 2, 3],
-  /**
-   * They likely exist if a declaration, less this factor for its rounding, exceeds the fit by this share of the total.
-   * In a join, ordinary tables with a declaration of up to 12 % must not reach it, even if all matched people are equal.
-   */
-  likely: { rounding: 1.5, share: 0.05, shareInJoin: 0.08 },
+  /** They likely exist if a declaration, less this factor for its rounding, exceeds the fit by this share of the total. */
+  likely: { rounding: 1.5, share: 0.05 },
   /** Without a declaration, an interval allows for this minority where noise could hide it, and the answer warns. */
   assumed: { share: 0.05, timesMean: 36 },
   /** This quantile of the fitted losses may be spread evenly over the cells. Set on CDNOW. */

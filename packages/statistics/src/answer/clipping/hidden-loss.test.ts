@@ -35,16 +35,6 @@ test('far bins that the fit leaves out count among the hidden people', () => {
   expect(share).toBeGreaterThan((70 * 68) / (3000 * MEAN));
 });
 
-test.each([
-  [12, false, true],
-  [12, true, false],
-  [15, true, true],
-])('by a declaration of %i, in a join (%s), a hidden twentieth is likely: %s', (heaviest, isJoined, isLikely) => {
-  const histogram = aHistogram({ 10: 2000 }, 35);
-  const { share } = lossAmong(0, { histogram, heaviest });
-  expect(lossAmong(0, { histogram, heaviest, isJoined })).toMatchObject({ share, isLikely });
-});
-
 test('equal people cost a few percent', () => expect(lossAmong(20_000, { heaviest: 4 }).share).toBeLessThan(0.035));
 
 test.each<[string, number, Partial<ClippedPeople>, number, boolean]>([

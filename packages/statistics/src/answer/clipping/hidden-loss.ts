@@ -30,7 +30,6 @@ export interface ClippedPeople {
   readonly limit: number;
   /** The declared `heaviest` of the sum's values. */
   readonly heaviest: number | undefined;
-  readonly isJoined?: boolean;
 }
 
 /** The share of a draw's amount that its heaviest `people` hold. */
@@ -65,30 +64,23 @@ const lossByDeclaration = (
   population: Population,
   people: number,
   hidden: number,
-  isJoined: boolean,
 ): Pick<HiddenLoss, 'share' | 'isLikely'> | undefined => {
-  const sharesOf = (atLeast: number) => {
-    const group = Math.max(HEAVIEST.smallestGroup.share * people, HEAVIEST.smallestGroup.people, atLeast);
-    const fitted = quantilesOf(population.smooth, (draw) => heldBy(Math.min(group, people), draw, population));
-    return { declared: heldAtMost(heaviest, group, people), fitted };
-  };
-  const ofHidden = sharesOf(hidden);
-  const { declared, fitted } = ofHidden;
+  const { smallestGroup } = HEAVIEST;
+  const group = Math.max(smallestGroup.share * people, smallestGroup.people, hidden);
+  const declared = heldAtMost(heaviest, group, people);
+  const fitted = quantilesOf(population.smooth, (draw) => heldBy(Math.min(group, people), draw, population));
   if (declared < 1 && fitted(SURELY) > declared) return undefined;
-  // A join keeps few of a table's rows, so its people are more equal than declared. Over a larger group, that gap alone
-  // would pass for hidden people.
-  const judged = isJoined ? sharesOf(0) : ofHidden;
-  const { rounding, share, shareInJoin } = HIDDEN_PEOPLE.likely;
+  const { likely } = HIDDEN_PEOPLE;
   return {
     share: declared < 1 ? Math.max(0, declared - fitted(0.5)) / (1 - declared) : Infinity,
-    isLikely: judged.declared / rounding - judged.fitted(0.5) > (isJoined ? shareInJoin : share),
+    isLikely: declared / likely.rounding - fitted(0.5) > likely.share,
   };
 };
 
 export const peopleIn = ({ smooth }: Population): number => quantilesOf(smooth, ({ counts }) => total(counts))(0.5);
 
 /** Finds the most that hidden people may add to the estimate of a clipped sum. */
-export const hiddenLoss = ({ histogram, sum, bound, limit, heaviest, isJoined = false }: ClippedPeople): HiddenLoss => {
+export const hiddenLoss = ({ histogram, sum, bound, limit, heaviest }: ClippedPeople): HiddenLoss => {
   const population = populationOf(histogram, sum);
   const people = peopleIn(population);
   const amount = quantilesOf(population.smooth, (draw) => draw.amount)(0.5);
@@ -101,8 +93,7 @@ export const hiddenLoss = ({ histogram, sum, bound, limit, heaviest, isJoined = 
   });
 
   const byLimit = limit < Infinity ? shareOf(hidden, limit) : Infinity;
-  const byDeclaration =
-    heaviest === undefined ? undefined : lossByDeclaration(heaviest, population, people, hidden, isJoined);
+  const byDeclaration = heaviest === undefined ? undefined : lossByDeclaration(heaviest, population, people, hidden);
   const checked = Math.min(byLimit, byDeclaration?.share ?? Infinity);
   if (byDeclaration && checked < Infinity) return { ...byDeclaration, ...lossOf(checked, hidden, false) };
 

@@ -23,8 +23,7 @@ const ownLoss = ({ aggregate, answer, sums }: EstimatedAggregate, index: number,
   if (!histogram || sum.scale === 'square' || sum.of.fn === 'people' || sum.of.fn === 'histogram') return NO_LOSS;
   // A plain sum of centred values keeps their range as `rowLimit`. With many rows, their count has its own loss.
   const ofValue = range ? sum.rowLimit! : aggregate.sums[index]!.maxNorm;
-  const limit = Math.min(ofValue, sum.limit ?? Infinity);
-  return hiddenLoss({ histogram, sum, bound, limit, heaviest, isJoined: aggregate.isJoined });
+  return hiddenLoss({ histogram, sum, bound, limit: Math.min(ofValue, sum.limit ?? Infinity), heaviest });
 };
 
 /** A sum under the bound of its rows has no histogram. It loses their rows, each with at most the highest value. */
