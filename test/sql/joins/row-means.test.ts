@@ -108,3 +108,15 @@ test.each(['avg(paid)', 'avg(pulse), stddev(pulse)'])('%s stays plain', async (l
 
 test('an owner approves the plain form, which alone runs under an approval', () =>
   expect(isCentred(wholePlan(reportOf('avg(pulse)')))).toBe(false));
+
+test('a stored centred answer serves the same question', async () => {
+  const runner = group.runner({ seed: 1 });
+  const askAgain = async () => {
+    const setting = { draws: 2, threshold: 10, hasCellLosses: true };
+    const preparation = await prepare(reportOf('avg(pulse)'), { rho: 0.2, maxRho: 0.2, fresh: false }, setting, runner);
+    const { statements } = await ask(preparation, runner, postgres);
+    return { rows: statements[0]!.result.rows, tasks: runner.requests.length };
+  };
+  expect(await askAgain()).toEqual(await askAgain());
+  expect(isCentred(runner.requests.at(-1)!.plan)).toBe(true);
+});
