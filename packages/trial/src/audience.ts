@@ -53,7 +53,9 @@ export const trialAudience = async (
   const postgres = await loadPostgres();
   const { source, catalogue, renamed } = namedAsIn(written, records, postgres);
   const today = todayOf(request.today, now);
-  const planned = withUnknownNames(records, () => planAudience(source, audience, catalogue, postgres, today));
+  const planned = withUnknownNames(records, written.text, () =>
+    planAudience(source, audience, catalogue, postgres, today),
+  );
 
   const terms = termsOf(request, undefined, planned, 'audience');
   const policy = withBudgetFor(terms.usage, givenPolicy);

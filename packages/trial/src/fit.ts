@@ -80,7 +80,9 @@ const quoteTrialFit = async (
   const policy = withBudgetFor('training', givenPolicy);
   const { source, catalogue, renamed } = namedAsIn(written, records, postgres);
   const today = todayOf(options.today, now);
-  const joined = withUnknownNames(records, () => planLookalike(source, options, catalogue, postgres, today));
+  const joined = withUnknownNames(records, written.text, () =>
+    planLookalike(source, options, catalogue, postgres, today),
+  );
   if (joined)
     return {
       ...lenient(await quoteLookalike(new Trial(records, policy), joined, options), givenPolicy),
@@ -88,7 +90,7 @@ const quoteTrialFit = async (
       options,
       records,
     };
-  const rows = withUnknownNames(records, () => planRows(source, catalogue, postgres, today));
+  const rows = withUnknownNames(records, written.text, () => planRows(source, catalogue, postgres, today));
   const vaults = records.vaults().map((vault) => ({ ...vault, tables: vault.tables.map(renamed) }));
   const [table, ...further] = rows.tables;
   const offers = offersOf(vaults, catalogue, policy);

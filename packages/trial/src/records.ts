@@ -49,7 +49,7 @@ export interface TrialRecords extends Disposable {
   /** Sentences on what the files have and the catalogue lacks. */
   readonly beyondCatalogue?: readonly string[];
   /** Says how to name the identifier in the files that seem to have it under another heading. */
-  readonly otherHeadings?: readonly Message[];
+  readonly otherHeadings?: (statement: string) => readonly Message[];
   /** Dummy data has Vaults only for a report. */
   vaults(report?: Report): readonly TrialVault[];
   /** Runs `use` while each Vault's snapshot is open: its records, ready for running plans. */

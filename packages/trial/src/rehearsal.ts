@@ -99,7 +99,9 @@ export class Rehearsal {
     const postgres = await loadPostgres();
     const { catalogue, renamed } = namedAsIn({ text: file.spec.cohort.sql, name: file.name }, this.#records, postgres);
     const vaults = this.#records.vaults().map((vault) => ({ ...vault, tables: vault.tables.map(renamed) }));
-    const cohort = withUnknownNames(this.#records, () => planCohort({ file, catalogue, postgres }));
+    const cohort = withUnknownNames(this.#records, file.spec.cohort.sql, () =>
+      planCohort({ file, catalogue, postgres }),
+    );
     const context = await cohortContext(cohort, this.#policy, offersOf(vaults, catalogue, this.#policy));
     const quoter = { quote: this.#trial.quote.bind(this.#trial), quoteFit: this.#fitter.quoteFit };
     const sites = vaultNamesOf(context);

@@ -268,7 +268,7 @@ export class Trial {
   async #planned(given: SqlSource, options: Pick<QuoteOptions, 'today'>): Promise<Planned> {
     const postgres = await loadPostgres();
     const { source, catalogue, renamed } = namedAsIn(given, this.#records, postgres);
-    const planned = withUnknownNames(this.#records, () =>
+    const planned = withUnknownNames(this.#records, given.text, () =>
       planReport(source, catalogue, postgres, todayOf(options.today, this.#now())),
     );
     if (!planned.table) {

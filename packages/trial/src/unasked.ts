@@ -72,13 +72,17 @@ export const withoutUnasked = (context: QuoteContext): QuoteContext => {
 };
 
 /** Runs `plan`. If that is refused, adds what the files have under names that the catalogue lacks. */
-export const withUnknownNames = <T>({ beyondCatalogue = [], otherHeadings = [] }: TrialRecords, plan: () => T): T => {
+export const withUnknownNames = <T>(
+  { beyondCatalogue = [], otherHeadings }: TrialRecords,
+  statement: string,
+  plan: () => T,
+): T => {
   try {
     return plan();
   } catch (cause) {
     if (!(cause instanceof ScsError)) throw cause;
     const unloaded = cause.code === 'SqlUnknownName' ? beyondCatalogue : [];
-    const advice = [...unloaded, ...otherHeadings];
+    const advice = [...unloaded, ...(otherHeadings?.(statement) ?? [])];
     if (advice.length > 0) cause.reword(joinMessages([cause.wording, ...advice], '\n'));
     throw cause;
   }

@@ -156,8 +156,8 @@ const tableOfLoneFile = (
   tables: ReadonlyMap<string, readonly DataFile[]>,
   mentions: Mentions,
 ): string => {
-  const readsBoth = (table: string): boolean => mentions.reads(file.name) && mentions.reads(table);
-  const [alike] = [...tables].find(([table, files]) => isAlike(files[0]!, file) && !readsBoth(table)) ?? [];
+  const [alike] =
+    [...tables].find(([table, files]) => isAlike(files[0]!, file) && !mentions.reads(file.name, table)) ?? [];
   if (tables.has(file.name)) return file.name;
   return alike ?? file.name;
 };

@@ -181,10 +181,11 @@ export const recordsFor = async (mentions: Mentions, options: FileOptions): Prom
   const described = options.catalogue
     ? catalogue
     : await withHeaviest(scratch.sql, await withUnshared(scratch.sql, catalogue, stored), stored);
+  const { identifier } = options;
   const open = closing.move();
   return {
     ...accountOf(data, loaded, !options.catalogue),
-    ...(options.identifier && { otherHeadings: otherHeadingsOf(data.files, options.identifier, mentions) }),
+    ...(identifier && { otherHeadings: (statement: string) => otherHeadingsOf(data.files, identifier, statement) }),
     catalogue: described,
     rare: loaded.rare,
     isDummy: false,

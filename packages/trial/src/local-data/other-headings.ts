@@ -3,10 +3,11 @@ import { basename } from 'node:path';
 import { ifSettable, mention, msg, quoteIdentifier, type Message } from '@scs/protocol/core';
 import { sqlNameOf, toYamlFlow } from '@scs/ingest';
 import { columnNamesOf, type DataFile } from '../import/layout.ts';
-import type { Mentions } from '../names/mentions.ts';
+import { Mentions } from '../names/mentions.ts';
 
 /** Advises on each file that lacks the identifier, if the statement equates one of its columns with that. */
-export const otherHeadingsOf = (files: readonly DataFile[], identifier: string, mentions: Mentions): Message[] => {
+export const otherHeadingsOf = (files: readonly DataFile[], identifier: string, statement: string): Message[] => {
+  const mentions = new Mentions(statement);
   const wanted = sqlNameOf(identifier).toLowerCase();
   return files
     .filter((file) => mentions.names(file.name) && !columnNamesOf(file).has(wanted))

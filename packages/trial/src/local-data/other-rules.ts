@@ -79,7 +79,7 @@ export const identifierSides = async (
   const sides: IdentifierSide[] = [];
   for (const { mapped, field, column } of all) {
     const { file } = mapped;
-    if (mentions.isGiven && !mentions.names(identifierName(field.name))) continue;
+    if (mentions.isSelective && !mentions.names(identifierName(field.name))) continue;
     const name = basename(file.path);
     const hasNamesake = files.some((other) => other !== mapped && basename(other.file.path) === name);
     if (!all.some((other) => other.field.name === field.name && other.mapped.file.vault !== file.vault)) continue;

@@ -86,9 +86,11 @@ export class Mentions {
     return this.#ask(`names ${name}`, ({ words, trialNames }) => words.has(name.toLowerCase()) || trialNames.has(name));
   }
 
-  /** Whether the name follows FROM or JOIN. */
-  reads(table: string): boolean {
-    return this.#ask(`reads ${table}`, ({ text }) => new RegExp(`\\b(from|join)\\s+${table}\\b`).test(text));
+  /** Whether each of these names follows a FROM or a JOIN. */
+  reads(...tables: readonly string[]): boolean {
+    return this.#ask(`reads ${tables.join()}`, ({ text }) =>
+      tables.every((table) => new RegExp(`\\b(from|join)\\s+${table}\\b`).test(text)),
+    );
   }
 
   /** Whether one equality has these columns. */
