@@ -17,6 +17,12 @@ from ._notes import Note
 Vault = pd.DataFrame | Mapping[str, pd.DataFrame] | FilePath
 # Texts that a reader of CSV would take for a number or a boolean.
 LITERAL = r"(?i:[-+]?\d*\.?\d*(?:e\d+)?|true|false)"
+FIRST_CELLS = 1000
+
+
+def _are_literals(texts: "pd.Series[Any]") -> bool:
+    """Tries the first cells alone, because matching a whole column takes longer than writing it."""
+    return all(part.dropna().str.fullmatch(LITERAL).all() for part in (texts.head(FIRST_CELLS), texts))
 
 
 @dataclass
@@ -83,6 +89,6 @@ class Frames:
                 self._note(name, f"is infinite in {infinite.sum()} of the rows, and NULL there.")
             return values.mask(infinite)
         # pandas leaves dates and amounts such as $5 as strings, so those are still read as in a file.
-        if infer_dtype(values) == "string" and values.dropna().str.fullmatch(LITERAL).all():
+        if infer_dtype(values) == "string" and _are_literals(values):
             types[name] = "text"
         return values

@@ -13,6 +13,7 @@ import pytest
 from notebook import run_cells
 
 import symphony_scs as scs
+from symphony_scs._frames import Frames
 from symphony_scs._loaded import _version_of
 
 
@@ -55,6 +56,16 @@ def test_a_change_shows_among_bytes_that_are_no_text(other: object) -> None:
         return _version_of(pd.DataFrame({"mixed": [cell, other]}))
 
     assert version(b"\xff") == version(b"\xff") != version(b"\xfe")
+
+
+@pytest.mark.parametrize(
+    ("cells", "is_text"),
+    [(["7"] * 2000, True), ([None] * 2000 + ["7"], True), (["7"] * 2000 + ["$5"], False), (["$5", "7"], False)],
+)
+def test_all_cells_decide_whether_a_column_is_kept_as_text(tmp_path: Path, cells: list[object], is_text: bool) -> None:
+    frames = Frames(tmp_path)
+    frames.path_of(pd.DataFrame({"code": cells}), 1)
+    assert list(frames.types.values()) == [{"code": "text"} if is_text else {}]
 
 
 def test_an_error_has_the_code_and_the_advice_of_the_plugin(temporary: Path) -> None:
