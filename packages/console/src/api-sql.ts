@@ -216,6 +216,7 @@ export interface SqlApi {
   quote(question: SqlQuestion): { readonly refusal: SqlRefusal } | { readonly estimate: SqlEstimate };
   /** The page chooses `id`, and the console asks once for each. */
   ask(question: SqlQuestion & { readonly id: string; readonly maxFee: string }): Asking;
+  /** Waits up to a second for a change, if the question is under way and its state has been fetched already. */
   asking(which: { readonly id: string }): Asking | null;
   dashboard(choice: DashboardChoice & Pick<SqlQuestion, 'namespace' | 'usage' | 'vaults'>): Dashboard;
   saved(): SavedQuestions;

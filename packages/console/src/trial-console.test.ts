@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { fileRecords, Trial, type FileRecords } from '@scs/trial';
 import { figureOf } from '../page/answer/figure.ts';
 import { presetsFor } from '../page/dashboard/periods.ts';
@@ -14,6 +14,7 @@ import { trialSources } from './trial-console.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 const folder = mkdtempSync(join(tmpdir(), 'scs-trial-console-'));
+const settings = { now: () => new Date('2027-01-05'), variable: () => undefined } as unknown as ConsoleSettings;
 let records: FileRecords;
 let api: RoutesOf<SqlApi>;
 
@@ -22,7 +23,6 @@ beforeAll(async () => {
     join(import.meta.dirname, '../../../examples/try', name),
   );
   records = await fileRecords({ data, identifier: 'email' });
-  const settings = { now: () => new Date('2027-01-05'), variable: () => undefined } as unknown as ConsoleSettings;
   api = sqlRoutes(await trialSources(settings, new Trial(records), records), folder);
 });
 afterAll(() => {
@@ -54,6 +54,19 @@ test('the last year is that of the files', async () =>
     first: '2025-01-01',
     last: '2025-12-31',
   }));
+
+test('a call that would bring no news waits for the answer', async () => {
+  const released = Promise.withResolvers<void>();
+  const sources = await trialSources(settings, new Trial(records), records);
+  const slow = sqlRoutes({ ...sources, toReply: (work) => released.promise.then(() => sources.toReply(work)) }, folder);
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  await slow.ask({ ...questionOf('SELECT nothing'), id: 'slow', maxFee: '1000' });
+  expect(await slow.asking({ id: 'slow' })).not.toHaveProperty('outcome');
+  const held = slow.asking({ id: 'slow' });
+  released.resolve();
+  expect(await held).toHaveProperty('outcome');
+});
 
 test('every starter can be asked', async () => {
   const starters = await api.joins({});

@@ -70,7 +70,8 @@ export const useAsking = (around: Around, { typed, asked, change, isOutdated = f
   const [sending, setSending] = useState(false);
   const [problem, setProblem] = useState<ApiProblem>();
   // `asking` is the server's state of the last question. It is null if the id is unknown there.
-  const asking = useApi('asking', { id: asked }, { everyMs: 300, until: (one) => !one || 'outcome' in one });
+  // The server holds each call until it has news, so the page needs no pause.
+  const asking = useApi('asking', { id: asked }, { everyMs: 0, until: (one) => !one || 'outcome' in one });
   const isUnderWay = sending || (Boolean(asking.value) && !asking.value?.outcome);
   const isBusy = isUnderWay || asking.pending;
 

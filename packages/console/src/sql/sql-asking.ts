@@ -64,6 +64,7 @@ export const SqlForm = z.object({
 const AskingId = z.object({ id: z.string().max(64) });
 const PaidForm = SqlForm.extend({ ...AskingId.shape, maxFee: z.string().regex(/^\d{1,10}(\.\d{1,8})?$/) });
 const KEPT_ANSWERS = 20;
+const MAX_HOLD_MS = 1000;
 
 const MAX_ACCURACY = 1e18;
 const MAX_QUESTIONS = 1_000_000;
@@ -150,13 +151,22 @@ export const quoteOf = async (sources: SqlSources, input: unknown): Promise<Retu
 export class Askings {
   readonly #sources: SqlSources;
   readonly #byId = new Map<string, Asking>();
+  readonly #fetched = new WeakSet<Asking>();
+  #nextChange = Promise.withResolvers<void>();
 
   constructor(sources: SqlSources) {
     this.#sources = sources;
   }
 
-  find(input: unknown): Asking | null {
-    return this.#byId.get(request(AskingId, input).id) ?? null;
+  /** Holds a call that would bring no news. A pause in the page would instead delay every answer. */
+  async find(input: unknown): Promise<Asking | null> {
+    const { id } = request(AskingId, input);
+    const known = this.#byId.get(id);
+    if (!known) return null;
+    if (!known.outcome && this.#fetched.has(known)) await this.#untilChange();
+    const asking = this.#byId.get(id) ?? known;
+    this.#fetched.add(asking);
+    return asking;
   }
 
   begin(input: unknown): Asking {
@@ -170,6 +180,18 @@ export class Askings {
     return this.#byId.get(id)!;
   }
 
+  async #untilChange(): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    using _limit = setTimeout(resolve, MAX_HOLD_MS);
+    await Promise.race([this.#nextChange.promise, promise]);
+  }
+
+  #update(id: string, asking: Asking): void {
+    this.#byId.set(id, asking);
+    this.#nextChange.resolve();
+    this.#nextChange = Promise.withResolvers();
+  }
+
   #forgetOldAnswers(): void {
     const ended = [...this.#byId].filter(([, asking]) => asking.outcome);
     for (const [id] of ended.slice(0, -KEPT_ANSWERS)) this.#byId.delete(id);
@@ -180,7 +202,7 @@ export class Askings {
     const source = sourceOf(question);
     const withProgress: QuoteOptions = {
       ...options,
-      onProgress: (progress) => this.#byId.set(id, { question, progress }),
+      onProgress: (progress) => this.#update(id, { question, progress }),
     };
     const outcome = await this.#sources.toReply(async () => {
       try {
@@ -194,6 +216,6 @@ export class Askings {
         throw new ScsError('Defect', 'The plugin failed. Its terminal has the details.');
       }
     });
-    this.#byId.set(id, { question, outcome });
+    this.#update(id, { question, outcome });
   }
 }
