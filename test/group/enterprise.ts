@@ -45,6 +45,7 @@ export const offerNotes = async (group: Group, context: VaultContext): Promise<s
 export interface ServingOptions
   extends
     Pick<VaultOffer, 'period' | 'matching' | 'labels' | 'sharedNoise' | 'attributes'>,
+    Partial<Pick<VaultOffer, 'sizeBand'>>,
     Pick<SliceOptions, 'measurement'> {
   /** For the second Vault of an enterprise, whose first one starts the aggregators. */
   readonly onlySlices?: boolean;

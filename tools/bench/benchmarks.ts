@@ -14,14 +14,6 @@ const TPCH_ANSWERED = TPCH_QUERIES.filter((query) => ![15, 19, 20].includes(quer
 
 export const BENCHMARKS: readonly Benchmark[] = [
   benchmark({
-    name: 'latency',
-    summary: 'apply to completed on the embedded cluster, beside a bare Job',
-    needs: 'cluster',
-    full: { runs: 9, tasks: [10, 50] },
-    quick: { runs: 2, tasks: [4] },
-    run: async ({ runs, tasks }, attach) => (await import('./latency.ts')).latency(runs, tasks, attach),
-  }),
-  benchmark({
     name: 'applied',
     summary: 'unsigned Tasks of SQL, from apply to their Secrets, alone and many at once',
     needs: 'cluster',
@@ -30,12 +22,12 @@ export const BENCHMARKS: readonly Benchmark[] = [
     run: async ({ tasks }, attach) => (await import('./applied.ts')).applied(tasks, attach),
   }),
   benchmark({
-    name: 'burst',
-    summary: "the cluster's CPU time for each of 15 Tasks at once; takes OTHER_TASK_MS=N, another release's figure",
-    needs: 'cluster',
-    full: { tasks: 15, runs: 2 },
-    quick: { tasks: 2, runs: 1 },
-    run: async ({ tasks, runs }, attach) => (await import('./latency.ts')).burst(tasks, runs, attach),
+    name: 'interfaces',
+    summary: 'an import, sql, Python, serve, the console, a study and trials, beside bare DuckDB',
+    needs: 'idle machine',
+    full: { records: [60_000, 3_000_000], runs: 3 },
+    quick: { records: [30_000], runs: 1 },
+    run: async ({ records, runs }) => (await import('./interfaces/benchmark.ts')).interfaces(records, runs),
   }),
   benchmark({
     name: 'throughput',
@@ -119,7 +111,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   }),
   benchmark({
     name: 'vault',
-    summary: 'reservations, queries, import, 1 M to 10 M records, beside bare DuckDB',
+    summary: 'reservations, import, 1 M to 10 M records, beside bare DuckDB',
     needs: 'idle machine',
     full: { tasks: 300, records: [1_000_000, 10_000_000] },
     quick: { tasks: 1, records: [10_000] },
@@ -460,27 +452,11 @@ export const BENCHMARKS: readonly Benchmark[] = [
   }),
   benchmark({
     name: 'start',
-    summary: 'the CPU time of whole commands, beside bare Node and DuckDB; takes OTHER_PLUGIN=FILE, another build',
+    summary: 'the CPU time of whole commands, beside bare Node; takes OTHER_PLUGIN=FILE, another build',
     needs: 'idle machine',
-    full: { records: 1_000_000, runs: 5 },
-    quick: { records: 5000, runs: 1 },
-    run: async ({ records, runs }) => (await import('./plugin-start.ts')).pluginStart(records, runs),
-  }),
-  benchmark({
-    name: 'try',
-    summary: 'from a CSV file of 100,000 and of 10 M rows to its answer, beside bare DuckDB',
-    needs: 'idle machine',
-    full: { records: [100_000, 10_000_000], runs: 3 },
-    quick: { records: [20_000], runs: 1 },
-    run: async ({ records, runs }) => (await import('./trial.ts')).trial(records, runs),
-  }),
-  benchmark({
-    name: 'serve',
-    summary: "start, memory, stored and fresh results of the server for PostgreSQL's clients, beside the command sql",
-    needs: 'idle machine',
-    full: { runs: 3, repeats: 50 },
-    quick: { runs: 1, repeats: 1 },
-    run: async ({ runs, repeats }) => (await import('./serve.ts')).serve(runs, repeats),
+    full: { runs: 5 },
+    quick: { runs: 1 },
+    run: async ({ runs }) => (await import('./plugin-start.ts')).pluginStart(runs),
   }),
   benchmark({
     name: 'consensus',

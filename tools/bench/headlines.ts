@@ -21,6 +21,15 @@ export interface Headline {
   readonly peer?: Place & { readonly name: string };
 }
 
+const ofInterface = (title: string, row: string): Headline => ({
+  title,
+  section: 'interfaces',
+  benchmark: 'interfaces',
+  size: '3,000,000 records',
+  own: { row, column: 'wait' },
+  peer: { name: 'DuckDB, without privacy', row, column: 'DuckDB' },
+});
+
 export const HEADLINES: readonly Headline[] = [
   {
     title: 'Error of the table, of five on data that tuned nothing, in which SCS is furthest behind',
@@ -66,11 +75,20 @@ export const HEADLINES: readonly Headline[] = [
     peer: { name: 'LightGBM, without privacy', row: 'Telco churn, AUC', column: 'LightGBM' },
   },
   {
-    title: 'Wait for a small Task, in warm pods',
-    section: 'latency',
-    benchmark: 'latency',
-    own: { row: 'task in 4 warm pods, to the opened result', column: 'median' },
+    title: 'Wait for a small applied Task, until its Secret',
+    section: 'applied-tasks',
+    benchmark: 'applied',
+    own: { row: '1', column: 'apply to Secret, median' },
   },
+  {
+    title: 'Answers a minute, of 60 such Tasks at once',
+    section: 'applied-tasks',
+    benchmark: 'applied',
+    own: { row: '60', column: 'answers a minute' },
+  },
+  ofInterface('Wait for `vault import` of a million records', 'vault import, of a third'),
+  ofInterface('Wait for `sql` over three such Vaults', 'sql, another'),
+  ofInterface('Wait for `try` on their files', 'try'),
   {
     title: "Wait for a join of 600,000 rows, TPC-H's Q12",
     section: 'speed-of-tpc-h',
@@ -99,20 +117,5 @@ export const HEADLINES: readonly Headline[] = [
     benchmark: 'joins',
     own: { row: '1,000,000 people', column: 'together' },
     peer: { name: 'DuckDB, without privacy', row: '1,000,000 people', column: 'DuckDB' },
-  },
-  {
-    title: 'Records imported',
-    section: 'vault',
-    benchmark: 'vault',
-    size: '10,000,000 records',
-    own: { row: 'import records', column: 'Vault' },
-    peer: { name: 'DuckDB, without privacy', row: 'import records', column: 'bare DuckDB' },
-  },
-  {
-    title: 'Tasks finished, with fake Vaults',
-    section: 'throughput',
-    benchmark: 'throughput',
-    own: { row: '1000', column: 'tasks/s' },
-    peer: { name: 'Kubernetes Jobs', row: '1000', column: 'Jobs/s' },
   },
 ];

@@ -1,7 +1,7 @@
 /**
  * Fills the manual's page of benchmarks from the recorded results, so that the two always agree.
- * A table's header row on that page chooses the table and its columns. Run this file after you
- * change one.
+ * A table's header row on that page chooses the table and its columns. A marker such as
+ * `<!-- table: NAME /PATTERN/ -->` shows only the rows that match. Run this file after you change one.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -26,8 +26,8 @@ const MARKDOWN_TABLES = /(?:^\|.*\n?)+/gm;
 const RELEASE_NOTE = /\*\*Release (\d+)(, under load)?/;
 /** As in "2 cores (the processor's name), 8 GiB". */
 const MACHINE_NOTE = /\d+ cores \(.+?\), \d+ GiB/;
-/** Captures the benchmark's name, and the text between the markers. */
-const MARKED_PARTS = /<!-- table: (\S+) -->\n([^]*?)<!-- end -->/g;
+/** Captures the first marker, the benchmark's name and any pattern in it, and the text between the markers. */
+const MARKED_PARTS = /(<!-- table: (\S+)(?: \/(.+)\/)? -->)\n([^]*?)<!-- end -->/g;
 const HEADLINES_PART = /(?<=<!-- headlines -->\n)[^]*?(?=<!-- end -->)/;
 
 const cellsOf = (line: string): string[] =>
@@ -50,11 +50,12 @@ const tablesOf = (text: string): BenchTable[] =>
 const columnOf = ({ head }: BenchTable, title: string): number =>
   head.findIndex((heading) => heading === title || heading.startsWith(`${title} (`));
 
-/** Returns these columns of the first recorded table that has them all. */
-const excerptOf = (block: string, head: readonly string[]): BenchTable => {
+/** Returns these columns of the first recorded table that has them all, in the rows whose text is `wanted`. */
+const excerptOf = (block: string, head: readonly string[], wanted: RegExp): BenchTable => {
   const table = tablesOf(block).find((candidate) => head.every((title) => columnOf(candidate, title) >= 0));
-  if (!table) return { head, rows: [[NOT_MEASURED]] };
-  return { head, rows: table.rows.map((row) => head.map((title) => row[columnOf(table, title)] ?? '')) };
+  const rows = table?.rows.filter((row) => wanted.test(row.join(' ')));
+  if (!table || !rows?.length) return { head, rows: [[NOT_MEASURED]] };
+  return { head, rows: rows.map((row) => head.map((title) => row[columnOf(table, title)] ?? '')) };
 };
 
 const captionOf = (name: string, block: string): string => {
@@ -98,10 +99,10 @@ const withHeadlines = (page: string, results: string): string =>
 
 /** Rewrites the headlines, and each part between `<!-- table: NAME -->` and `<!-- end -->`. */
 export const withFigures = (page: string, results: string): string =>
-  withHeadlines(page, results).replaceAll(MARKED_PARTS, (_, name: string, shown: string) => {
+  withHeadlines(page, results).replaceAll(MARKED_PARTS, (_, marker: string, name: string, pattern = '', shown = '') => {
     const block = blockOf(results, name);
-    const tables = tablesOf(shown).map(({ head }) => markdownTable(excerptOf(block, head)));
-    return `<!-- table: ${name} -->\n${[...tables, captionOf(name, block)].join('\n\n')}\n<!-- end -->`;
+    const tables = tablesOf(shown).map(({ head }) => markdownTable(excerptOf(block, head, new RegExp(pattern))));
+    return `${marker}\n${[...tables, captionOf(name, block)].join('\n\n')}\n<!-- end -->`;
   });
 
 export const refreshPage = (root: string): void => {

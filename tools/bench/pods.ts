@@ -135,7 +135,7 @@ export const pods = async (records: number, repeats: number, counts: readonly nu
   let ranges = 0;
   // A Vault lets a task read its records only a few times, so each repeat has its own task.
   for (let repeat = 0; repeat < repeats; repeat++) {
-    const task = await vault.dispatch(vault.world.submit(aTask().asking().epsilon('0.1').named(`query-${repeat}`)));
+    const task = await vault.dispatch(vault.world.submit(aTask().epsilon('0.1').named(`query-${repeat}`)));
     const reservation = await shop.store.reservation(task);
     const snapshot = await shop.store.snapshot(reservation!.snapshot);
     ranges = snapshot.ranges.length;

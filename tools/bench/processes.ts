@@ -34,19 +34,26 @@ export const usageOf = (pid: number): ProcessUsage => {
   };
 };
 
+const added = (a: ProcessUsage, b: ProcessUsage): ProcessUsage => ({
+  resident: a.resident + b.resident,
+  peak: a.peak + b.peak,
+  processor: a.processor + b.processor,
+});
+
+/** Adds up a process and the descendants that its main thread has started. */
+export const usageOfTree = (pid: number): ProcessUsage => {
+  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? [];
+  return children.map(Number).map(usageOfTree).reduce(added, usageOf(pid));
+};
+
 /** Usage by name; several processes of one name are added up. */
 export const usageByName = (
   processes: readonly { readonly name: string; readonly pid: number }[],
 ): ReadonlyMap<string, ProcessUsage> => {
   const totals = new Map<string, ProcessUsage>();
   for (const { name, pid } of processes) {
-    const { resident, peak, processor } = usageOf(pid);
-    const before = totals.get(name) ?? { resident: 0, peak: 0, processor: 0 };
-    totals.set(name, {
-      resident: before.resident + resident,
-      peak: before.peak + peak,
-      processor: before.processor + processor,
-    });
+    const before = totals.get(name);
+    totals.set(name, before ? added(before, usageOf(pid)) : usageOf(pid));
   }
   return totals;
 };

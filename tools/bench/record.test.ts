@@ -67,18 +67,18 @@ test('the manual has the recorded figures, each with its machine and release', (
 
 test('every table with figures is generated, and each of accuracy names its policy or its budget', () => {
   const [page] = pagesIn(manual.folder);
-  const written = page!.replaceAll(/<!-- (table: \S+|headlines) -->[^]*?<!-- end -->/g, '');
+  const written = page!.replaceAll(/<!-- (table: .+|headlines) -->[^]*?<!-- end -->/g, '');
   expect(written.match(/^\|.*\d.*/gm)).toBeNull();
   const accuracy = page!.slice(page!.indexOf('## Accuracy'), page!.indexOf('## Speed of questions'));
-  const names = Array.from(accuracy.matchAll(/<!-- table: (\S+) -->/g), ([, name]) => name!);
+  const names = Array.from(accuracy.matchAll(/<!-- table: (\S+) /g), ([, name]) => name!);
   // The reader of receipts spends no budget.
   expect(names.filter((name) => !budgetSentence(name))).toEqual(['receipts']);
   expect(budgetSentence('sql-accuracy')).toContain("rho 0.00116 to 0.125, or 0.10 to 11 times a quarter's");
 });
 
-const shown = (recorded: string): string =>
+const shown = (recorded: string, marker = 'a'): string =>
   withFigures(
-    '<!-- table: a -->\n| 100 records | time |\n<!-- end -->',
+    `<!-- table: ${marker} -->\n| 100 records | time |\n<!-- end -->`,
     `<!-- figures: a -->\n${recorded}\n<!-- end: a -->`,
   ).replaceAll('\n', ' ');
 
@@ -91,6 +91,14 @@ test('a table that names a size takes no figures of another size', () => {
   const rest = '| time |\n| --- | --- |\n| import | 3 s |';
   expect(shown(`| 100 records (in 5 MiB) ${rest}`)).toContain('| import | 3 s |');
   expect(shown(`| 1,100 records ${rest}`)).toContain('| not measured |');
+});
+
+test("a marker's pattern chooses the rows, and stays", () => {
+  const recorded = '| 100 records | time |\n| --- | --- |\n| import | 3 s |\n| erase | 1 s |';
+  expect(shown(recorded, 'a /^erase/')).toContain(
+    '<!-- table: a /^erase/ --> | 100 records | time | | --- | ---: | | erase |',
+  );
+  expect(shown(recorded, 'a /renamed/')).toContain('| not measured |');
 });
 
 test.each([

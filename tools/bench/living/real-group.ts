@@ -3,6 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Plan } from '@scs/protocol/plan';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { allowHeapToDouble } from '@scs/runtime';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
@@ -26,6 +27,7 @@ const writePrograms = async (folder: string): Promise<Programs> => {
 
 export interface Asked {
   readonly task: string;
+  readonly plan: Plan;
   /** From the Vault's first sight of the task until the masters have decided its release. */
   readonly wallMs: number;
   /** The CPU time of sidecar and executor in that span. */
@@ -105,7 +107,7 @@ export const startRealGroup = async (store: VaultStore, folder: string): Promise
   const environment = { ...vault.environment, SCS_THREADS: String(THREADS) };
 
   const ask = async (): Promise<Asked> => {
-    const task = vault.world.submit(aTask().asking());
+    const task = vault.world.submit(aTask());
     await using pod = new PodOfProcesses({ ...vault, environment }, task, 'slice', programs).startExecutor();
     using usage = new PodUsage(pod.processes);
     const atStart = {
@@ -119,6 +121,7 @@ export const startRealGroup = async (store: VaultStore, folder: string): Promise
     const { sidecar, executor } = usage;
     return {
       task,
+      plan: vault.world.task(task).plan!,
       wallMs: performance.now() - atStart.wallMs,
       enclaveMs: sidecar.processor + executor.processor - atStart.enclaveMs,
       executorMs: executor.processor - atStart.executorMs,

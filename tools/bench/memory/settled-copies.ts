@@ -14,7 +14,7 @@ import { rulesOf } from '@scs/operator/internal/master/rules.ts';
 
 export const BATCH = 100;
 export const world = World.ready();
-export const original = world.runTo(world.submit(aTask().asking()), 'completed');
+export const original = world.runTo(world.submit(aTask()), 'completed');
 
 /** The uids of the tasks that the block at `height` settles. Each is its task's name, too. */
 export const uidsAt = (height: bigint): string[] =>

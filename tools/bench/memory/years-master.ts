@@ -58,7 +58,7 @@ const LIVE_BLOCKS = 1_024n;
 
 const retentionMs = Math.ceil(Number(retained) / TASKS_PER_BATCH) * BATCH_MS;
 const world = World.ready(aGenesis({ policy: { ...aPolicy(), epoch: { ...aPolicy().epoch, retentionMs } } }));
-const firstTask = world.runTo(world.submit(aTask().asking().named('first')), 'completed');
+const firstTask = world.runTo(world.submit(aTask().named('first')), 'completed');
 const envelope = world.state.map.get(envelopeKey(firstTask.uid))!;
 const batch = decodeBatch(world.state.map.get(batchKey(1n))!);
 

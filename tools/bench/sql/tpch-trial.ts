@@ -1,12 +1,13 @@
 /** Measures the CPU time of a whole `try` on TPC-H's files, beside DuckDB on the same files. */
-import { spawnSync } from 'node:child_process';
-import { mkdtempDisposableSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DuckDBInstance } from '@duckdb/node-api';
 import type { Estimate } from '@scs/client';
+import { linkDuckDb } from '../../../cli/build.ts';
 import { writeCachedPlugin } from '../../demo/bundles.ts';
 import { median, seconds, times } from '../figures.ts';
+import { measureNode } from '../node-process.ts';
 import type { BenchReport } from '../report.ts';
 import { generate, progress, rowsOf, VAULTS, type Rows } from './tpch.ts';
 
@@ -14,8 +15,6 @@ import { generate, progress, rowsOf, VAULTS, type Rows } from './tpch.ts';
 const SPLIT_TABLES = ['customer', 'orders', 'lineitem'];
 const TABLES = [...SPLIT_TABLES, 'part', 'partsupp', 'supplier', 'nation', 'region'];
 const FLAGS = ['--subject=customer.c_custkey', '--policy=study', '--budget=50%', '--output=json'];
-/** The plugin preloads this script, which writes its CPU time to a file on exit. */
-const USAGE_SCRIPT = `process.on('exit', () => require('node:fs').writeFileSync(process.env.USAGE, JSON.stringify(process.cpuUsage())));`;
 
 const msOf = ({ user, system }: NodeJS.CpuUsage): number => (user + system) / 1000;
 
@@ -80,21 +79,13 @@ const checkedRows = (json: string, expected: Rows): number => {
 };
 
 /** Bundles the plugin in `path`. Returns a function that runs its `try` as a process. */
-const installPlugin = async (path: string, data: readonly string[]): Promise<(query: string) => PluginRun> => {
-  symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(path, 'node_modules'));
-  writeFileSync(join(path, 'usage.cjs'), USAGE_SCRIPT);
-  const command = [
-    '--require',
-    join(path, 'usage.cjs'),
-    await writeCachedPlugin(join(path, 'kubectl-symphony')),
-    'try',
-  ];
-  const env = { USAGE: join(path, 'usage'), TMPDIR: path };
-  return (query) => {
-    const args = [...command, ...data.map((folder) => `--data=${folder}`), ...FLAGS, query];
-    const { status, stdout, stderr } = spawnSync(process.execPath, args, { env, encoding: 'utf8' });
-    if (status !== 0) throw new Error(`try failed: ${stderr}`);
-    return { ms: msOf(JSON.parse(readFileSync(env.USAGE, 'utf8')) as NodeJS.CpuUsage), json: stdout };
+const installPlugin = async (path: string, data: readonly string[]): Promise<(query: string) => Promise<PluginRun>> => {
+  linkDuckDb(path);
+  const plugin = await writeCachedPlugin(join(path, 'kubectl-symphony'));
+  return async (query) => {
+    const args = [plugin, 'try', ...data.map((folder) => `--data=${folder}`), ...FLAGS, query];
+    const { cpuMs, printed } = await measureNode(args, { TMPDIR: path });
+    return { ms: cpuMs, json: printed };
   };
 };
 
@@ -110,7 +101,8 @@ export const tpchTrial = async (scale: number, runs: number, queries: readonly n
   for (const [number, query] of await rowsOf(duckdb, `FROM tpch_queries() WHERE query_nr IN (${queries.join()})`)) {
     progress(`Trying Q${number}`);
     const best = await fastestBareRun(data, query!);
-    const trialRuns = Array.from({ length: runs }, () => runTry(query!));
+    const trialRuns: PluginRun[] = [];
+    while (trialRuns.length < runs) trialRuns.push(await runTry(query!));
     const ms = median(trialRuns.map((run) => run.ms));
     const shown = `${checkedRows(trialRuns[0]!.json, best.rows)} of ${best.rows.length}`;
     rows.push([`Q${number}`, shown, seconds(ms), seconds(best.ms), times(ms, best.ms)]);

@@ -31,7 +31,6 @@ const CELLS = 250;
 /** One way to add noise, which is one row of the report. */
 interface Design {
   readonly title: string;
-  readonly isSql: boolean;
   readonly privacy: (vaults: number) => Partial<Policy['privacy']>;
   /** The number of Vaults that add noise. By default, all do. */
   readonly adding?: number;
@@ -49,38 +48,34 @@ const sharedNoisePolicy = (vaults: number): Partial<Policy['privacy']> => ({
   vaultsPerPerson: VAULTS_PER_PERSON,
   colludingEnterprises: Math.floor((vaults - 1) / 2),
 });
-const SHARED: Design = { title: 'and shared noise, in SQL', isSql: true, privacy: sharedNoisePolicy, samples: 2000 };
+const SHARED: Design = { title: 'and shared noise, in SQL', privacy: sharedNoisePolicy, samples: 2000 };
 const CURATOR: Design = {
   title: 'a trusted curator, who counts a person once',
-  isSql: true,
   privacy: () => ({ vaultsPerPerson: 1 }),
   adding: 1,
   samples: 2000,
 };
 const DESIGNS: readonly Design[] = [
-  { title: 'every Vault may hold every person, spec.query', isSql: false, privacy: () => ({}), samples: 500 },
-  { title: 'the same in SQL', isSql: true, privacy: () => ({}), samples: 500 },
+  { title: 'every Vault may hold every person, in SQL', privacy: () => ({}), samples: 500 },
   {
     title: `a person in at most ${VAULTS_PER_PERSON} Vaults, in SQL`,
-    isSql: true,
     privacy: () => ({ vaultsPerPerson: VAULTS_PER_PERSON }),
     samples: 500,
   },
   SHARED,
-  { ...SHARED, title: 'the same with spec.query', isSql: false },
   {
     ...CURATOR,
     title: `a trusted curator, who counts a person ${VAULTS_PER_PERSON} times`,
     timesCounted: VAULTS_PER_PERSON,
   },
-  { title: 'a person in one Vault, in SQL', isSql: true, privacy: () => ({ vaultsPerPerson: 1 }), samples: 500 },
+  { title: 'a person in one Vault, in SQL', privacy: () => ({ vaultsPerPerson: 1 }), samples: 500 },
   CURATOR,
 ];
 
 const vaultNames = (vaults: number): string[] => Array.from({ length: vaults }, (_, i) => `shop-${i}/shoppers`);
 
 /** The plan that the masters give one of the questions. Each enterprise has one Vault. */
-const planFor = ({ isSql, privacy }: Design, vaultCount: number, submitter?: string): Plan => {
+const planFor = ({ privacy }: Design, vaultCount: number, submitter?: string): Plan => {
   const policy = aPolicyWith(privacy(vaultCount));
   const catalogue = {
     ...aCatalogue(),
@@ -88,8 +83,9 @@ const planFor = ({ isSql, privacy }: Design, vaultCount: number, submitter?: str
   };
   const microRhoPerQuestion = vaultLimit(policy, 'marketing', vaultCount) / QUESTIONS;
   const epsilon = formatEpsilon(epsilonFor(Number(microRhoPerQuestion) / 1e6));
-  const question = isSql ? aTask().sql(planOf([scan('age_group')])) : aTask().asking();
-  const task = question.epsilon(epsilon);
+  const task = aTask()
+    .sql(planOf([scan('age_group')]))
+    .epsilon(epsilon);
   const resolution = resolveTerms(task.spec(), catalogue, policy, 0);
   if (!resolution.ok) throw new Error(`the question is refused: ${resolution.rejection.code}`);
   const { plan } = resolution.value;
@@ -103,7 +99,6 @@ const planFor = ({ isSql, privacy }: Design, vaultCount: number, submitter?: str
  */
 const withManyCells = (plan: Plan): Plan => {
   const cells = Array.from({ length: CELLS }, (_, i) => String(i));
-  if (plan.kind === 'query') return { ...plan, group: { cells: cells.map((label) => ({ label })) } };
   const report = ofKind('report', plan);
   const dimensions = [{ value: { op: 'column', name: 'age_group' }, cells }];
   return {
@@ -127,7 +122,7 @@ const summedNoise = (plan: Plan, vaults: readonly string[], releaseName: string)
 /** The 95th percentile of a count's absolute error. */
 const measuredError = (design: Design, vaultCount: number, samples: number): number => {
   const plan = withManyCells(planFor(design, vaultCount));
-  const fixedPointUnit = plan.kind === 'report' ? 2 ** noisedVectors(reportOf(plan)!, plan.microRho)[0]!.shift : 1;
+  const fixedPointUnit = 2 ** noisedVectors(reportOf(plan)!, plan.microRho)[0]!.shift;
   const vaults = vaultNames(design.adding ?? vaultCount);
   const errors: number[] = [];
   for (let release = 0; release < Math.ceil(samples / CELLS); release++) {

@@ -1,10 +1,7 @@
-/**
- * The Vault beside bare DuckDB: growth from one to ten million records, durable reservations, one
- * query from request to sealed output.
- */
+/** The Vault beside bare DuckDB: growth from one to ten million records, and durable reservations. */
 import { join } from 'node:path';
 import { run } from '../../scripts/host/run.ts';
-import { digits, median, mebibytes, milliseconds, perSecond, quantile, times } from '../figures.ts';
+import { digits, mebibytes, milliseconds, perSecond, times } from '../figures.ts';
 import type { BenchReport, BenchTable } from '../report.ts';
 import type { TimingPair, Timing } from './measure.ts';
 import type { NightTiming } from './night.ts';
@@ -23,7 +20,6 @@ interface Small {
    * in bare DuckDB (`bare`), and the time to spend the reserved budget (`committed`).
    */
   readonly reservations: Readonly<Record<'vault' | 'together' | 'committed' | 'bare', Timing>>;
-  readonly queries: { readonly whole: readonly Timing[]; readonly steps: Readonly<Record<string, Timing>> };
   /** The CPU milliseconds of each statement that the Vault's caches save a reservation. */
   readonly spared: Readonly<Record<string, number>>;
   readonly fsyncMs: number;
@@ -93,24 +89,6 @@ const writerCacheTable = ({ spared, reservations, tasks }: Small): BenchTable =>
   };
 };
 
-const queryTable = ({ queries }: Small): BenchTable => {
-  const row = (what: string, { wallMs, processorMs }: Timing): string[] => [
-    what,
-    `${digits(wallMs)} ms`,
-    `${digits(processorMs)} ms`,
-  ];
-  const wallTimes = queries.whole.map(({ wallMs }) => wallMs);
-  const cpuTimes = queries.whole.map(({ processorMs }) => processorMs);
-  return {
-    head: ['one query in 1,000 records, request to sealed output, without the masters', 'time', 'CPU time'],
-    rows: [
-      row('median', { wallMs: median(wallTimes), processorMs: median(cpuTimes) }),
-      row('90 %', { wallMs: quantile(wallTimes, 0.9), processorMs: quantile(cpuTimes, 0.9) }),
-      ...Object.entries(queries.steps).map(([name, timing]) => row(`of it, on average: ${name}`, timing)),
-    ],
-  };
-};
-
 export const vault = async (smallTasks: number, sizes: readonly number[]): Promise<BenchReport> => {
   const small = await child<Small>('small.ts', smallTasks);
   const growthTables: BenchTable[] = [];
@@ -120,7 +98,7 @@ export const vault = async (smallTasks: number, sizes: readonly number[]): Promi
     work: [
       `Each size in a process of its own, two threads, 1 GiB for DuckDB; ten records a subject, all of whom consent. The Vault encrypts, checks each cell, numbers subjects by keyed hash, keeps journal and consents; bare DuckDB runs the statement alone on a plain file. One fsync of 512 bytes took ${digits(small.fsyncMs)} ms.`,
     ],
-    tables: [reservationTable(small), writerCacheTable(small), queryTable(small), ...growthTables],
+    tables: [reservationTable(small), writerCacheTable(small), ...growthTables],
   };
 };
 
