@@ -141,7 +141,9 @@ const describeColumns = (
   const mayListAllValues = table.withoutPeople && isWhole;
   const columnOptions = mayListAllValues ? { ...options, minimumPeople: 1 } : options;
   return columns.map((column) => {
-    const evidence = evidenceOf(column, table.files, habits, columnOptions);
+    // The identifier is always read. Asking whether it is named would only keep other statements from this load.
+    const ownOptions = column === identifier ? { ...columnOptions, mentions: undefined } : columnOptions;
+    const evidence = evidenceOf(column, table.files, habits, ownOptions);
     const inferred = column === identifier ? asIdentifier(evidence, table) : inferType(evidence, table);
     return { ...evidence, ...inferred };
   });
