@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { fileRecords, Trial, type FileRecords } from '@scs/trial';
 import { figureOf } from '../page/answer/figure.ts';
 import { presetsFor } from '../page/dashboard/periods.ts';
@@ -55,12 +55,11 @@ test('the last year is that of the files', async () =>
     last: '2025-12-31',
   }));
 
-test('a call that would bring no news waits for the answer', async () => {
+test('a call that would bring no news waits for the outcome', async () => {
   const released = Promise.withResolvers<void>();
   const sources = await trialSources(settings, new Trial(records), records);
-  const slow = sqlRoutes({ ...sources, toReply: (work) => released.promise.then(() => sources.toReply(work)) }, folder);
-  vi.useFakeTimers({ toFake: ['setTimeout'] });
-  onTestFinished(() => void vi.useRealTimers());
+  const toReply = () => released.promise.then(() => ({ problem: { code: 'Refused', message: 'No.' } }));
+  const slow = sqlRoutes({ ...sources, toReply }, folder);
   await slow.ask({ ...questionOf('SELECT nothing'), id: 'slow', maxFee: '1000' });
   expect(await slow.asking({ id: 'slow' })).not.toHaveProperty('outcome');
   const held = slow.asking({ id: 'slow' });

@@ -150,6 +150,10 @@ class Measurements {
     const sql = question(this.#asked++);
     const second = await this.#sample(() => ask(sql));
     const stored = await this.#repeated(() => this.#sample(() => ask(sql)));
+    assert.ok(
+      stored.every(({ tasks }) => tasks === 0),
+      `${name} paid again for a stored answer.`,
+    );
     return [
       { title: `${name}, the first question`, samples: [first] },
       { title: `${name}, another`, samples: [second], bareMs },

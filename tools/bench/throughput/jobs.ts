@@ -11,13 +11,13 @@ import { BARE, type BenchCluster } from './cluster.ts';
 import { BENCH_CONCURRENCY } from './load.ts';
 
 export const PODS = 4;
-export const Job: ResourceKind = { group: 'batch', version: 'v1', plural: 'jobs', kind: 'Job', namespaced: true };
-export type JobObject = KubeObject & {
+const Job: ResourceKind = { group: 'batch', version: 'v1', plural: 'jobs', kind: 'Job', namespaced: true };
+type JobObject = KubeObject & {
   readonly spec?: unknown;
   readonly status?: { conditions?: readonly { type: string; status: string }[] };
 };
 
-export const bareJob = (metadata: JobObject['metadata'], pods: number, container: object): JobObject => ({
+const bareJob = (metadata: JobObject['metadata'], pods: number, container: object): JobObject => ({
   apiVersion: 'batch/v1',
   kind: 'Job',
   metadata,
@@ -27,7 +27,7 @@ export const bareJob = (metadata: JobObject['metadata'], pods: number, container
     template: { spec: { restartPolicy: 'Never', containers: [container] } },
   },
 });
-export const isComplete = ({ status }: JobObject): boolean =>
+const isComplete = ({ status }: JobObject): boolean =>
   status?.conditions?.some((c) => c.type === 'Complete' && c.status === 'True') === true;
 
 const job = (i: number): JobObject =>
