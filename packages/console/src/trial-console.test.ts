@@ -14,7 +14,7 @@ import { trialSources } from './trial-console.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 const folder = mkdtempSync(join(tmpdir(), 'scs-trial-console-'));
-const settings = { now: () => new Date('2027-01-05'), variable: () => undefined } as unknown as ConsoleSettings;
+const SETTINGS = { now: () => new Date('2027-01-05'), variable: () => undefined } as unknown as ConsoleSettings;
 let records: FileRecords;
 let api: RoutesOf<SqlApi>;
 
@@ -23,7 +23,7 @@ beforeAll(async () => {
     join(import.meta.dirname, '../../../examples/try', name),
   );
   records = await fileRecords({ data, identifier: 'email' });
-  api = sqlRoutes(await trialSources(settings, new Trial(records), records), folder);
+  api = sqlRoutes(await trialSources(SETTINGS, new Trial(records), records), folder);
 });
 afterAll(() => {
   records[Symbol.dispose]();
@@ -57,7 +57,7 @@ test('the last year is that of the files', async () =>
 
 test('a call that would bring no news waits for the outcome', async () => {
   const released = Promise.withResolvers<void>();
-  const sources = await trialSources(settings, new Trial(records), records);
+  const sources = await trialSources(SETTINGS, new Trial(records), records);
   const toReply = () => released.promise.then(() => ({ problem: { code: 'Refused', message: 'No.' } }));
   const slow = sqlRoutes({ ...sources, toReply }, folder);
   await slow.ask({ ...questionOf('SELECT nothing'), id: 'slow', maxFee: '1000' });

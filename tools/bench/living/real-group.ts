@@ -3,7 +3,8 @@ import type { ChildProcess } from 'node:child_process';
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Plan } from '@scs/protocol/plan';
+import { reportOf } from '@scs/protocol/plan';
+import { noisedVectors } from '@scs/protocol/sql';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { allowHeapToDouble } from '@scs/runtime';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
@@ -27,7 +28,8 @@ const writePrograms = async (folder: string): Promise<Programs> => {
 
 export interface Asked {
   readonly task: string;
-  readonly plan: Plan;
+  /** The output's numbers have so many binary places. */
+  readonly shift: number;
   /** From the Vault's first sight of the task until the masters have decided its release. */
   readonly wallMs: number;
   /** The CPU time of sidecar and executor in that span. */
@@ -119,9 +121,10 @@ export const startRealGroup = async (store: VaultStore, folder: string): Promise
     await vault.dispatch(task);
     await Promise.race([vault.released(task), pod.failed]);
     const { sidecar, executor } = usage;
+    const plan = vault.world.task(task).plan!;
     return {
       task,
-      plan: vault.world.task(task).plan!,
+      shift: noisedVectors(reportOf(plan)!, plan.microRho)[0]!.shift,
       wallMs: performance.now() - atStart.wallMs,
       enclaveMs: sidecar.processor + executor.processor - atStart.enclaveMs,
       executorMs: executor.processor - atStart.executorMs,

@@ -1,8 +1,6 @@
 /** The benchmark's question in plain SQL: its true answer, and the bare engine's time. */
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { reportOf } from '@scs/protocol/plan';
-import { noisedVectors } from '@scs/protocol/sql';
 import { decodeSliceOutput } from '@scs/protocol/task';
 import { openSegment } from '@scs/proto';
 import { recordsTable } from '@scs/vault/internal/store/database/schema.ts';
@@ -28,14 +26,13 @@ const CELL = `CASE WHEN "purchase.day" >= DATE '2017-10-04' AND "purchase.day" <
  * number of distinct households, among those whose privacy budget the task reserved. No record may
  * have changed since the task ran.
  */
-export const check = async (store: VaultStore, { task, plan }: Asked): Promise<void> => {
+export const check = async (store: VaultStore, { task, shift }: Asked): Promise<void> => {
   const { id } = (await store.reservation(task))!;
   const truth = await store.database.read((sql) =>
     sql.rows(`SELECT cell, count(*) AS n FROM (FROM (SELECT DISTINCT subject AS id, ${CELL} AS cell FROM ${recordsTable(DOMAIN)}) WHERE cell NOT NULL)
       SEMI JOIN (FROM reservation_subjects WHERE reservation = ${id}) USING (id) GROUP BY cell ORDER BY cell`),
   );
   const { cells } = decodeSliceOutput((await store.output(task))!.output);
-  const { shift } = noisedVectors(reportOf(plan)!, plan.microRho)[0]!;
   const errors = truth.map(({ n }, i) => (cells[i]! >> BigInt(shift)) - (n as bigint));
   if (errors.length !== 2 || errors.some((error) => error > MAX_ERROR || -error > MAX_ERROR))
     throw new Error(`the answer is off by ${errors.join(' and ')}`);

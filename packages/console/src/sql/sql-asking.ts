@@ -182,7 +182,7 @@ export class Askings {
 
   async #untilChange(): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
-    using _limit = setTimeout(resolve, MAX_HOLD_MS);
+    using _ = setTimeout(resolve, MAX_HOLD_MS);
     await Promise.race([this.#nextChange.promise, promise]);
   }
 
