@@ -14,6 +14,7 @@ import { trialSources } from './trial-console.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 const folder = mkdtempSync(join(tmpdir(), 'scs-trial-console-'));
+const SETTINGS = { now: () => new Date('2027-01-05'), variable: () => undefined } as unknown as ConsoleSettings;
 let records: FileRecords;
 let api: RoutesOf<SqlApi>;
 
@@ -22,8 +23,7 @@ beforeAll(async () => {
     join(import.meta.dirname, '../../../examples/try', name),
   );
   records = await fileRecords({ data, identifier: 'email' });
-  const settings = { now: () => new Date('2027-01-05'), variable: () => undefined } as unknown as ConsoleSettings;
-  api = sqlRoutes(await trialSources(settings, new Trial(records), records), folder);
+  api = sqlRoutes(await trialSources(SETTINGS, new Trial(records), records), folder);
 });
 afterAll(() => {
   records[Symbol.dispose]();
@@ -54,6 +54,18 @@ test('the last year is that of the files', async () =>
     first: '2025-01-01',
     last: '2025-12-31',
   }));
+
+test('a call that would bring no news waits for the outcome', async () => {
+  const released = Promise.withResolvers<void>();
+  const sources = await trialSources(SETTINGS, new Trial(records), records);
+  const toReply = () => released.promise.then(() => ({ problem: { code: 'Refused', message: 'No.' } }));
+  const slow = sqlRoutes({ ...sources, toReply }, folder);
+  await slow.ask({ ...questionOf('SELECT nothing'), id: 'slow', maxFee: '1000' });
+  expect(await slow.asking({ id: 'slow' })).not.toHaveProperty('outcome');
+  const held = slow.asking({ id: 'slow' });
+  released.resolve();
+  expect(await held).toHaveProperty('outcome');
+});
 
 test('every starter can be asked', async () => {
   const starters = await api.joins({});

@@ -26,14 +26,14 @@ const CELL = `CASE WHEN "purchase.day" >= DATE '2017-10-04' AND "purchase.day" <
  * number of distinct households, among those whose privacy budget the task reserved. No record may
  * have changed since the task ran.
  */
-export const check = async (store: VaultStore, { task }: Asked): Promise<void> => {
+export const check = async (store: VaultStore, { task, shift }: Asked): Promise<void> => {
   const { id } = (await store.reservation(task))!;
   const truth = await store.database.read((sql) =>
     sql.rows(`SELECT cell, count(*) AS n FROM (FROM (SELECT DISTINCT subject AS id, ${CELL} AS cell FROM ${recordsTable(DOMAIN)}) WHERE cell NOT NULL)
       SEMI JOIN (FROM reservation_subjects WHERE reservation = ${id}) USING (id) GROUP BY cell ORDER BY cell`),
   );
   const { cells } = decodeSliceOutput((await store.output(task))!.output);
-  const errors = truth.map(({ n }, i) => cells[i]! - (n as bigint));
+  const errors = truth.map(({ n }, i) => (cells[i]! >> BigInt(shift)) - (n as bigint));
   if (errors.length !== 2 || errors.some((error) => error > MAX_ERROR || -error > MAX_ERROR))
     throw new Error(`the answer is off by ${errors.join(' and ')}`);
 };
