@@ -212,8 +212,8 @@ export const boundOverPeople = (
   const samples = sampleCost(costAt, maxRecordsPerPerson);
   const samplesWithRecords = samples.slice(1);
   const bounds = samples.map(({ cost: perPerson }) => {
-    const slopes = samplesWithRecords.map(({ from, cost }) => (cost - perPerson) / from);
-    const perRecord = Math.max(0, ...slopes);
+    let perRecord = 0;
+    for (const { from, cost } of samplesWithRecords) perRecord = Math.max(perRecord, (cost - perPerson) / from);
     return subjects * perPerson + records * perRecord;
   });
   return Math.min(...bounds);

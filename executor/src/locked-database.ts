@@ -1,7 +1,7 @@
 /**
  * A DuckDB instance that can read only the files of one range. It has no network, extensions or
- * spilling to disk, and its configuration is locked. Starting takes longer than most queries, so it
- * starts before the files are known and is locked to them before the first query.
+ * spilling to disk, and its configuration is locked. Starting, locking and closing take longer than
+ * most queries, so a run that reads its files directly does none of them.
  */
 import {
   ANY,
@@ -51,10 +51,10 @@ const CONFIGURATION = {
     'statistics_propagation',
   ].join(),
 };
-const lockStatements = (
-  paths: readonly string[],
-  { memoryBytes, threads }: Omit<QueryLimits, 'timeoutMs'>,
-): readonly string[] => [
+
+type Limits = Omit<QueryLimits, 'timeoutMs'>;
+
+const lockStatements = (paths: readonly string[], { memoryBytes, threads }: Limits): readonly string[] => [
   `SET threads = ${Math.trunc(threads)}`,
   `SET memory_limit = '${Math.trunc(memoryBytes / 1024)}KiB'`,
   `SET allowed_paths = [${paths.map((path) => `'${path}'`).join(', ')}]`,
@@ -62,29 +62,26 @@ const lockStatements = (
   'SET lock_configuration = true',
 ];
 
-/** A running instance that accepts no query until it is locked. */
+/** A running instance that has read no file. It serves one `LockedDatabase`. */
 export class StartedDatabase {
-  readonly #instance: DuckDBInstance;
+  readonly instance: DuckDBInstance;
   private constructor(instance: DuckDBInstance) {
-    this.#instance = instance;
+    this.instance = instance;
   }
   static async start(): Promise<StartedDatabase> {
     return new StartedDatabase(await DuckDBInstance.create(':memory:', CONFIGURATION));
   }
   /** Locks the instance to these files. Call it only once. Throws RangeError on an unsafe path. */
-  async lock(paths: readonly string[], limits: Omit<QueryLimits, 'timeoutMs'>): Promise<LockedDatabase> {
-    try {
-      const unsafe = paths.find((path) => !isSafePath(path));
-      if (unsafe !== undefined) throw new RangeError('the path of a snapshot file is not a plain absolute path');
-      const connection = await this.#instance.connect();
-      await connection.run(lockStatements(paths, limits).join('; '));
-      return new LockedDatabase(this.#instance, connection);
-    } catch (error) {
-      this.#instance.closeSync();
-      throw error;
-    }
+  async lock(paths: readonly string[], limits: Limits): Promise<LockedDatabase> {
+    using closing = new DisposableStack();
+    closing.defer(() => this.instance.closeSync());
+    const database = new LockedDatabase(paths, limits, () => Promise.resolve(this));
+    await database.open();
+    closing.move();
+    return database;
   }
 }
+export type StartDatabase = () => Promise<StartedDatabase>;
 
 /** The parts of `SELECT selected FROM from`. */
 export interface ScanQuery extends Pick<SqlStatement, 'parameters'> {
@@ -96,15 +93,36 @@ type TakeChunk = (vectors: readonly DuckDBVector[]) => void;
 const TAKE_CHUNK = 'take_chunk';
 
 export class LockedDatabase implements Disposable {
-  readonly #instance: DuckDBInstance;
-  readonly #connection: DuckDBConnection;
+  readonly #lock: string;
+  readonly #start: StartDatabase;
+  readonly #closing = new DisposableStack();
+  #opening: Promise<DuckDBConnection> | undefined;
+  #connection: DuckDBConnection | undefined;
   #interrupted = false;
   #take: TakeChunk | undefined;
   #hashedValues = 0;
-  /** The instance must already be locked. */
-  constructor(instance: DuckDBInstance, connection: DuckDBConnection) {
-    this.#instance = instance;
-    this.#connection = connection;
+
+  /** Calls `start` at `open` or at the first query. Throws RangeError on an unsafe path. */
+  constructor(paths: readonly string[], limits: Limits, start: StartDatabase = () => StartedDatabase.start()) {
+    if (!paths.every(isSafePath)) throw new RangeError('the path of a snapshot file is not a plain absolute path');
+    this.#lock = lockStatements(paths, limits).join('; ');
+    this.#start = start;
+  }
+
+  /** Starts and locks the instance now, so that no later query waits for that. */
+  async open(): Promise<void> {
+    await this.#connected();
+  }
+
+  #connected(): Promise<DuckDBConnection> {
+    return (this.#opening ??= this.#connect());
+  }
+
+  async #connect(): Promise<DuckDBConnection> {
+    const { instance } = await this.#start();
+    this.#closing.defer(() => instance.closeSync());
+    const connection = this.#closing.adopt(await instance.connect(), (opened) => opened.closeSync());
+    await connection.run(this.#lock);
     connection.registerScalarFunction(groupFunction((values) => void (this.#hashedValues += values)));
     connection.registerScalarFunction(
       DuckDBScalarFunction.create({
@@ -116,6 +134,8 @@ export class LockedDatabase implements Disposable {
         mainFunction: (_, chunk) => withVectors(chunk, this.#take!),
       }),
     );
+    this.#connection = connection;
+    return connection;
   }
 
   /** How many values the SQL function `group_of` has hashed. The timing padding allows for them. */
@@ -124,13 +144,15 @@ export class LockedDatabase implements Disposable {
   }
 
   async columns(path: string): Promise<Columns> {
-    const result = await this.#connection.run('SELECT * FROM read_parquet($1) LIMIT 0', [path]);
+    const connection = await this.#connected();
+    const result = await connection.run('SELECT * FROM read_parquet($1) LIMIT 0', [path]);
     const types = result.columnTypes();
     return new Map(result.columnNames().map((name, i) => [name, String(types[i])]));
   }
 
   async #result({ sql, parameters }: SqlStatement): Promise<DuckDBMaterializedResult> {
-    const prepared = await this.#connection.prepare(sql);
+    const connection = await this.#connected();
+    const prepared = await connection.prepare(sql);
     for (const [i, parameter] of parameters.entries())
       if (typeof parameter === 'string') prepared.bindVarchar(i + 1, parameter);
       else prepared.bindList(i + 1, [...parameter], LIST(VARCHAR));
@@ -166,17 +188,17 @@ export class LockedDatabase implements Disposable {
 
   /** Runs any SQL. Only tests of the lock use it. */
   async run(sql: string): Promise<void> {
-    await this.#connection.run(sql);
+    const connection = await this.#connected();
+    await connection.run(sql);
   }
 
   /** Makes the running query and all later ones fail. */
   interrupt(): void {
     this.#interrupted = true;
-    this.#connection.interrupt();
+    this.#connection?.interrupt();
   }
 
   [Symbol.dispose](): void {
-    this.#connection.closeSync();
-    this.#instance.closeSync();
+    this.#closing.dispose();
   }
 }

@@ -2,7 +2,7 @@
  * The machine's clock, and its speed relative to the reference machine. The executor scales its timing padding by that
  * speed, so the speed is measured without any record (rule B4; docs/design/side-channels.md, "Timing padding").
  */
-import type { LockedDatabase } from './locked-database.ts';
+import { LockedDatabase } from './locked-database.ts';
 
 export interface Machine {
   /** The milliseconds of a monotonic clock. */
@@ -10,7 +10,7 @@ export interface Machine {
   /** The CPU time of all threads of this process. Without it, all time counts as CPU time. */
   readonly cpuMs?: () => number;
   /** How many times as long as the reference machine this one takes. */
-  readonly slowness: (database: LockedDatabase) => Promise<number>;
+  readonly slowness: () => Promise<number>;
 }
 
 /**
@@ -59,4 +59,15 @@ export const slownessOf = async (database: LockedDatabase, maxLoad = MAX_LOAD): 
   return Math.min(SLOWEST, Math.max(FASTEST, leastMs / PROBE_MS));
 };
 
-export const thisMachine: Machine = { now: () => performance.now(), cpuMs, slowness: slownessOf };
+/** It may read no file, so it holds no record, and can serve all tasks of the process. */
+let probeDatabase: LockedDatabase | undefined;
+
+export const thisMachine: Machine = {
+  now: () => performance.now(),
+  cpuMs,
+  slowness: async () => {
+    probeDatabase ??= new LockedDatabase([], { memoryBytes: 64 * 1024 ** 2, threads: 1 });
+    await probeDatabase.open();
+    return slownessOf(probeDatabase);
+  },
+};

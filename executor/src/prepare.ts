@@ -119,7 +119,7 @@ const readRecords = async <Result>(
 };
 
 /**
- * Checks and compiles the plan, and allocates its memory. The database must be locked already.
+ * Checks and compiles the plan, allocates its memory, and opens the database if the run needs it.
  * Throws if a file is unreadable.
  */
 export const prepare = async <Result>(
@@ -136,7 +136,7 @@ export const prepare = async <Result>(
   // Both files must use the same type, because a conversion could merge two subjects.
   if (eligibleColumns.get('subject') !== columns.get('subject'))
     return failed('ColumnTypeUnfit', "The eligible subjects are not of the snapshot's type of subject.");
-  const execution = { ...given, footers, columns, sizes: sizesOf(footers) };
+  const execution = { ...given, footers: { ...footers, linked: links?.footers }, columns, sizes: sizesOf(footers) };
 
   // Check the plan against the columns, and compile it.
   const fault = planColumnsFault(plan, columns) ?? programFault(execution);

@@ -150,7 +150,7 @@ export const beginHold = async (
   const referenceMs = referenceMsOf(prepared.job, prepared.execution, prepared.capacity);
   // Only a task's first range needs fresh pages, so the others should not be padded for them.
   if (prepared.capacity.isDirect) touchPages(prepared.run.batch.memory);
-  const slowness = await machine.slowness(database);
+  const slowness = await machine.slowness();
   const publicMs = slowness * referenceMs + moduleMs(plan, files);
   const watch = new OverrunWatch(machine, () => publicMs + hashingMs(database.hashedValues, slowness), onOverrun);
   const end: Hold['end'] = () => {

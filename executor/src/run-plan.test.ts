@@ -213,7 +213,8 @@ describe('counting', () => {
 
 test('A2: a database that started before its files were known reads these alone, and serves one plan', async () => {
   const plans = new PlanRunner(1);
-  const numbers = (upTo: number) => writeQuery(fresh(), `SELECT i AS subject FROM range(${upTo}) t(i)`);
+  // Only DuckDB reads subjects that are texts.
+  const numbers = (upTo: number) => writeQuery(fresh(), `SELECT i::VARCHAR AS subject FROM range(${upTo}) t(i)`);
   const eligible = await numbers(5);
   for (const prepared of [true, true, false]) {
     if (prepared) await Promise.all([plans.prepare(), plans.prepare()]);
@@ -221,6 +222,26 @@ test('A2: a database that started before its files were known reads these alone,
       value: { cells: [5n] },
     });
   }
+});
+
+test.each([
+  ['no database for files that it reads directly', 'i', ['clock']],
+  ["a database before the padded time's clock", 'i::VARCHAR', ['database', 'clock']],
+])('B4: a run starts %s', async (_, subject, expected) => {
+  const file = await writeQuery(fresh(), `SELECT ${subject} AS subject FROM range(5) t(i)`);
+  const events = new Set<string>();
+  const start = (): Promise<StartedDatabase> => {
+    events.add('database');
+    return StartedDatabase.start();
+  };
+  const now = (): number => {
+    events.add('clock');
+    return 0;
+  };
+  const machine = { now, slowness: () => Promise.resolve(0.01) };
+  const outcome = await runPlan(plan(), { snapshot: file, eligible: file }, limits, undefined, start, { machine });
+  expect(outcome).toMatchObject({ value: { cells: [5n] } });
+  expect([...events]).toEqual(expected);
 });
 
 describe('hostile input', () => {

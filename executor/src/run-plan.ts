@@ -2,12 +2,19 @@
  * Runs one plan over one range of a snapshot. The result is the output's numbers and any audience
  * or features for the Vault to keep (S8, B4, B7, T1, X3).
  */
-import { stat } from 'node:fs/promises';
+import { statSync } from 'node:fs';
 import type { Plan } from '@scs/protocol/plan';
 import type { PlanInputs, PlanResult } from './execution-context.ts';
 import { failed, type ExecutorOutcome } from './fault.ts';
 import { jobOf } from './jobs.ts';
-import { realTimer, StartedDatabase, type QueryLimits, type LockedDatabase, type Timer } from './locked-database.ts';
+import {
+  LockedDatabase,
+  realTimer,
+  StartedDatabase,
+  type QueryLimits,
+  type StartDatabase,
+  type Timer,
+} from './locked-database.ts';
 import { thisMachine, type Machine } from './machine.ts';
 import { prepare, runJob, type Given } from './prepare.ts';
 import { beginHold, type OnOverrun } from './release-time.ts';
@@ -42,9 +49,9 @@ export const evaluate = async (given: Given): Promise<ExecutorOutcome<PlanResult
 
 /** With less data than this, a thread costs more than it saves. */
 const BYTES_PER_THREAD = 1024 * 1024;
-const threadsFor = async (files: PlanInputs, maxThreads: number): Promise<number> => {
-  const segments = await Promise.all(segmentPaths(files).map((path) => stat(path)));
-  return Math.min(maxThreads, Math.ceil(segments.reduce((bytes, { size }) => bytes + size, 0) / BYTES_PER_THREAD));
+const threadsFor = (files: PlanInputs, maxThreads: number): number => {
+  const bytes = segmentPaths(files).reduce((sum, path) => sum + statSync(path).size, 0);
+  return Math.min(maxThreads, Math.ceil(bytes / BYTES_PER_THREAD));
 };
 
 /**
@@ -63,16 +70,16 @@ const paddingExceedsTimeout = (publicMs: number, timeoutMs: number): ExecutorOut
   );
 
 /**
- * Locks the database to the files, and runs the plan within its limits. Never throws: every failure
- * becomes a fault with a stable code. `started` cannot be reused. A slice gives a `pace`. Without
- * one, the outcome and its time tell about the records.
+ * Runs the plan on the files, within its limits. Never throws: every failure becomes a fault with a
+ * stable code. `start` is called only if the run needs DuckDB. A slice gives a `pace`. Without one,
+ * the outcome and its time tell about the records.
  */
 export const runPlan = async (
   plan: Plan,
   files: PlanInputs,
   limits: QueryLimits,
   timer: Timer = realTimer,
-  started: Promise<StartedDatabase> = StartedDatabase.start(),
+  start?: StartDatabase,
   pace?: Pace,
 ): Promise<ExecutorOutcome<PlanResult>> => {
   let expired = false;
@@ -90,9 +97,8 @@ export const runPlan = async (
     database = undefined;
   };
   try {
-    const threads = await threadsFor(files, limits.threads);
-    const unlocked = await started;
-    database = await unlocked.lock(inputPaths(files), { ...limits, threads });
+    const threads = threadsFor(files, limits.threads);
+    database = new LockedDatabase(inputPaths(files), { ...limits, threads }, start);
     if (expired) return timedOut();
     const given = { ...limits, database, plan, files };
     if (!pace) {
@@ -123,8 +129,8 @@ export const runPlan = async (
 };
 
 /**
- * Runs each plan in its own DuckDB instance, because a lock can't be undone, and holds each outcome
- * until its padded time.
+ * Holds each outcome until its padded time. A plan that needs DuckDB gets an instance of its own,
+ * because a lock can't be undone.
  */
 export class PlanRunner {
   readonly #threads: number;
@@ -134,7 +140,7 @@ export class PlanRunner {
     this.#machine = machine;
     this.#threads = threads;
   }
-  /** Starts the next plan's database ahead of time. It never rejects: `run` reports any failure. */
+  /** Starts a database for the next plan that needs one. It never rejects: `run` reports any failure. */
   async prepare(): Promise<void> {
     this.#next ??= StartedDatabase.start();
     await this.#next.catch(() => undefined);
@@ -146,13 +152,15 @@ export class PlanRunner {
     timer?: Timer,
     onOverrun?: OnOverrun,
   ): Promise<ExecutorOutcome<PlanResult>> {
-    const started = this.#next;
-    this.#next = undefined;
+    const start: StartDatabase = () => {
+      const started = this.#next ?? StartedDatabase.start();
+      this.#next = undefined;
+      return started;
+    };
     // A slice's next range follows at once, so its database starts early. It starts only after the
     // machine's speed is measured, because it would disturb that measure.
-    const slowness: Machine['slowness'] = (database) =>
-      this.#machine.slowness(database).finally(() => void this.prepare());
+    const slowness: Machine['slowness'] = () => this.#machine.slowness().finally(() => void this.prepare());
     const machine = { ...this.#machine, slowness };
-    return runPlan(plan, files, { ...limits, threads: this.#threads }, timer, started, { machine, onOverrun });
+    return runPlan(plan, files, { ...limits, threads: this.#threads }, timer, start, { machine, onOverrun });
   }
 }

@@ -15,6 +15,7 @@ export type Width = 1 | 4 | 8;
 
 /** WebAssembly's opcodes that load and store an i64, by width. */
 const LOADS = { 1: 0x31, 4: 0x34, 8: 0x29 };
+const LOAD_UNSIGNED_32 = 0x35;
 const STORES = { 1: 0x3c, 4: 0x3e, 8: 0x37 };
 
 export type Access = Extract<Word, { kind: 'apply' }>;
@@ -44,6 +45,11 @@ export class Addresses {
 
   load(address: Word, width: Width): Access {
     return this.#access(LOADS[width], [address]);
+  }
+
+  /** Loads four bytes without a sign. V8 compiles a signed load into two loads. */
+  loadUnsigned(address: Word): Access {
+    return this.#access(LOAD_UNSIGNED_32, [address]);
   }
 
   store(address: Word, width: Width, value: Word): Access {

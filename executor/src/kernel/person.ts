@@ -65,11 +65,13 @@ const NULL_ENTRY = 0;
 const ABSOLUTE = new Addresses(() => 0);
 const loadEntry = (address: Word, index: Word, width: Width): Word =>
   ABSOLUTE.load(word.add(address, word.multiply(index, width)), width);
+const loadIndex = (address: Word, index: Word): Word =>
+  ABSOLUTE.loadUnsigned(word.add(address, word.multiply(index, INT32_BYTES)));
 
 /** The index in the batch's `order` at which a person's records of a table begin. */
 const startOf = (layout: Layout, person: Word, table: number): Word => {
   const group = word.add(word.multiply(person, layout.tables.length), table);
-  return loadEntry(layout.index.load(INDEX_SLOT.starts), group, INT32_BYTES);
+  return loadIndex(layout.index.load(INDEX_SLOT.starts), group);
 };
 
 const recordCount = (layout: Layout, person: Word, table: number): Size => {
@@ -83,7 +85,7 @@ export const listedRecords = (layout: Layout, person: Word, table: number): Pick
   const first = word.add(layout.index.load(INDEX_SLOT.order), offset);
   const address = (row: Word): Word => word.add(first, word.multiply(row, INT32_BYTES));
   return {
-    load: (row) => ABSOLUTE.load(address(row), INT32_BYTES),
+    load: (row) => ABSOLUTE.loadUnsigned(address(row)),
     store: (row, record) => ABSOLUTE.store(address(row), INT32_BYTES, record),
   };
 };
@@ -116,7 +118,7 @@ const columnsOf = (
       if (loopIndex !== undefined) return listedRecords(layout, person, table).load(loopIndex);
       const isOwn = word.isBelow(row, counts[table]!.word);
       const entry = word.select(isOwn, word.add(startOf(layout, person, table), row), NULL_ENTRY);
-      return loadEntry(layout.index.load(INDEX_SLOT.order), entry, INT32_BYTES);
+      return loadIndex(layout.index.load(INDEX_SLOT.order), entry);
     });
     return loadColumn(layout, column, record);
   },

@@ -34,6 +34,8 @@ export const inputPaths = (input: Input): readonly string[] => [
 export interface RangeFooters {
   readonly segments: readonly (Footer & OpenedSegment)[];
   readonly eligible: Footer;
+  /** The plan's linked files by their names, once `openLinks` has read them. */
+  readonly linked?: ReadonlyMap<string, Footer> | undefined;
 }
 
 /** Throws MalformedParquet. */

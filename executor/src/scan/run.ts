@@ -9,6 +9,8 @@ import type { Collector, ExecutionContext } from '../execution-context.ts';
 import { Batch, type BatchColumn, type Memory } from '../kernel/batch.ts';
 import { widthOf, type PublicColumn, type ScanColumn } from '../kernel/columns.ts';
 import type { Program } from '../kernel/program.ts';
+import { canReadLinksDirectly, directLinkReader } from './links/direct-reader.ts';
+import { engineLinkReader } from './links/engine-reader.ts';
 import { LinkFiller } from './links/fill.ts';
 import type { RunCapacity } from './capacity.ts';
 import { ColumnSql, saltOf, withSteps } from './column-sql.ts';
@@ -56,6 +58,8 @@ export class Run {
   readonly #capacity: RunCapacity;
   readonly #ranks: TextRanks;
   readonly #buffers: Buffers | undefined;
+  /** Undefined if DuckDB reads the linked files. */
+  readonly #linkBuffers: Buffers | undefined;
   readonly #salt: string;
 
   private constructor(execution: ExecutionContext, program: Program, capacity: RunCapacity, memory: Memory) {
@@ -65,10 +69,11 @@ export class Run {
     this.#salt = saltOf(program);
     this.batch = new Batch(program, capacity, memory);
     if (capacity.isDirect) this.#buffers = buffersIn(memory, bufferSizesOf(program, execution));
+    if (canReadLinksDirectly(program, execution)) this.#linkBuffers = this.#buffers;
     this.#ranks = new TextRanks(rankingBytes(program, capacity.records));
   }
 
-  /** Compiles the program. It reads no record. */
+  /** Compiles the program, and opens the database if the run needs it. It reads no record. */
   static async prepare(
     execution: ExecutionContext,
     program: Program,
@@ -76,6 +81,8 @@ export class Run {
     memory: Memory,
   ): Promise<Run> {
     const run = new Run(execution, program, capacity, memory);
+    // The padded time has no allowance for a database's start.
+    if (!run.#buffers || !run.#linkBuffers) await execution.database.open();
     await run.#decodePublicTexts();
     return run;
   }
@@ -87,7 +94,10 @@ export class Run {
     const reader = this.#buffers
       ? new DirectReader(this.#execution, this.#program, this.batch, this.#buffers)
       : await engineReader(this.#execution, this.#program, this.batch, this.#capacity, this.#copy.bind(this));
-    const links = new LinkFiller(this.#execution, this.#program, this.batch, this.#copy.bind(this));
+    const linkReader = this.#linkBuffers
+      ? directLinkReader(this.#execution, this.#linkBuffers)
+      : engineLinkReader(this.#execution, this.#program, this.#copy.bind(this));
+    const links = new LinkFiller(this.#program, this.batch, linkReader);
     for (const places of await this.#batchesOf(reader)) {
       this.#ranks.forgetRecords();
       const records = await reader.decode(places);

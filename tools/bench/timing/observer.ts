@@ -82,8 +82,8 @@ const timeRun = async (plan: Plan, files: PlanInputs): Promise<number> => {
     await runner.prepare();
     return elapsedMs(() => runner.run(plan, files, LIMITS, undefined, () => overruns++));
   }
-  const started = Promise.resolve(await StartedDatabase.start());
-  return elapsedMs(() => runPlan(plan, files, LIMITS, undefined, started));
+  const started = await StartedDatabase.start();
+  return elapsedMs(() => runPlan(plan, files, LIMITS, undefined, () => Promise.resolve(started)));
 };
 
 /** The data sets run in a random order, so that going first favours neither. */

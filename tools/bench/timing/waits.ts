@@ -30,10 +30,10 @@ interface Waits {
 }
 
 const waitsOf = async (runner: PlanRunner, plan: Plan, files: PlanInputs): Promise<Waits> => {
-  const started = Promise.resolve(await StartedDatabase.start());
+  const started = await StartedDatabase.start();
   await runner.prepare();
   return {
-    workMs: await elapsed(() => runPlan(plan, files, SLICE, undefined, started)),
+    workMs: await elapsed(() => runPlan(plan, files, SLICE, undefined, () => Promise.resolve(started))),
     heldMs: await elapsed(() => runner.run(plan, files, SLICE)),
   };
 };

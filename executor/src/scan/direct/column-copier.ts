@@ -45,6 +45,17 @@ export class ColumnCopier {
     this.#pages = new PageReader(buffers);
   }
 
+  /** Writes one int32 for each row of the chunk, and 0 for NULL. `into` must be one of the buffers. */
+  copyAll(chunk: Chunk, convert: Conversion, into: Int32Array): void {
+    const { loops, entries } = this.#buffers;
+    entries[0] = 0;
+    this.#pages.read(chunk, {
+      values: (values) => convert(values, entries.subarray(1)),
+      codes: (codes, first) =>
+        loops.lookUp(codes.length, codes.byteOffset, entries.byteOffset, into.byteOffset + INT32_BYTES * first),
+    });
+  }
+
   /**
    * Copies the chunk's `rows` into the targets, from index `at` on. `rows` must ascend, and must
    * lie in the buffers' memory.

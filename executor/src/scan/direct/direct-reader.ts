@@ -20,19 +20,20 @@ import type { Program } from '../../kernel/program.ts';
 import { paddedSizes } from '../capacity.ts';
 import { asBytes, type Buffers, type BufferSizes } from '../parquet/buffers.ts';
 import type { RowGroup } from '../parquet/footer.ts';
-import { areKeysNumbers, scannedColumns, scannedOfTable, type Places, type RangeReader } from '../reader.ts';
+import { areKeysNumbers, scannedOfTable, type Places, type RangeReader } from '../reader.ts';
 import { ColumnCopier, type Source } from './column-copier.ts';
 import { Eligible } from './eligible.ts';
-import { listedSource, sourcesOf } from './sources.ts';
+import { sourcesOf } from './sources.ts';
+import { TextIndex } from './text-index.ts';
 
 const mostRows = (groups: readonly RowGroup[]): number => groups.reduce((most, { rows }) => Math.max(most, rows), 0);
 
 /** The buffers' sizes. They are padded, so that the next range mostly fits into the same memory. */
 export const bufferSizesOf = (program: Program, { footers, sizes }: ExecutionContext): BufferSizes => {
-  const rowGroups = [footers.eligible, ...footers.segments].flatMap((footer) => footer.rowGroups);
-  // The names of the tables are a list of texts too.
-  let texts = program.tables.length;
-  for (const column of scannedColumns(program)) if (column.kind === 'listed') texts += column.texts.length;
+  const files = [footers.eligible, ...footers.segments, ...(footers.linked?.values() ?? [])];
+  const rowGroups = files.flatMap((footer) => footer.rowGroups);
+  let texts = 0;
+  for (const { column } of program.columns.values()) if (column.kind === 'listed') texts += column.texts.length;
   return { rows: paddedCount(mostRows(rowGroups), 8_192), subjects: paddedSizes(sizes).subjects, texts };
 };
 
@@ -50,9 +51,9 @@ export class DirectReader implements RangeReader {
   readonly #buffers: Buffers;
   readonly #copier: ColumnCopier;
   readonly #sourcesByTable: readonly (readonly Source[])[];
-  /** The sources that fill the buffers `people` and `tables`. */
-  readonly #subjects: Source;
-  readonly #tables: Source | undefined;
+  readonly #eligible: Eligible;
+  /** Undefined if the files don't name their rows' tables, because they have only one. */
+  readonly #tables: TextIndex | undefined;
 
   /** The batch and the buffers must lie in one memory. */
   constructor(execution: ExecutionContext, program: Program, batch: Batch, buffers: Buffers) {
@@ -64,19 +65,9 @@ export class DirectReader implements RangeReader {
     this.#sourcesByTable = program.tables.map((_, table) =>
       sourcesOf(scannedOfTable(program, batch, table), types, areKeysNumbers(program, types)),
     );
-    const eligible = new Eligible(footers.eligible, buffers);
-    const known = asBytes(buffers.ignored);
-    this.#subjects = {
-      from: 'subject',
-      convert: (values, into) => eligible.find(values, into),
-      targets: [{ width: 4, numbers: buffers.people, known }],
-    };
-    const rows = mostRows(footers.segments.flatMap(({ rowGroups }) => rowGroups));
-    // Fill `allRows` with 0, 1, 2 and so on.
-    buffers.loops.ascend(rows, buffers.allRows.byteOffset, 0);
-    if (types.has(TABLE_COLUMN))
-      this.#tables = listedSource(TABLE_COLUMN, [{ width: 4, numbers: buffers.tables, known, texts: program.tables }]);
-    else buffers.tables.fill(1, 0, rows);
+    this.#eligible = new Eligible(footers.eligible, buffers);
+    if (types.has(TABLE_COLUMN)) this.#tables = new TextIndex(program.tables);
+    else buffers.tables.fill(1);
   }
 
   async count(): Promise<Int32Array> {
@@ -115,19 +106,19 @@ export class DirectReader implements RangeReader {
   /** Visits these subjects' rows, for each row group and each table that has some. */
   async #forEachPart(places: Places, visit: (rows: Int32Array, table: number, group: RowGroup) => void): Promise<void> {
     const { footers, database } = this.#execution;
-    const { people } = this.#buffers;
+    const { people, tables } = this.#buffers;
     const isWanted = this.#markWanted(places);
     // A segment with `removes` lists subjects whose older records are void, so the newest is first.
     for (const { rowGroups, removes } of footers.segments.toReversed())
       for (const group of rowGroups) {
         await setImmediate();
         database.throwIfInterrupted();
-        this.#copyAll(group, this.#subjects);
+        this.#findAll(group, 'subject', this.#eligible, people);
         if (removes) {
           for (const person of people.subarray(0, group.rows)) isWanted[person] = 0;
           continue;
         }
-        if (this.#tables) this.#copyAll(group, this.#tables);
+        if (this.#tables) this.#findAll(group, TABLE_COLUMN, this.#tables, tables);
         for (const table of this.#sourcesByTable.keys()) {
           const rows = this.#wantedRows(group, table);
           if (rows.length > 0) visit(rows, table, group);
@@ -143,8 +134,9 @@ export class DirectReader implements RangeReader {
     return isWanted;
   }
 
-  #copyAll({ rows, chunks }: RowGroup, source: Source): void {
-    this.#copier.copy(chunks.get(source.from)!, source, this.#buffers.allRows.subarray(0, rows), 0);
+  /** Writes the place of each row's value in the index, from 1 on, or else 0. */
+  #findAll({ chunks }: RowGroup, column: string, index: Eligible | TextIndex, into: Int32Array): void {
+    this.#copier.copyAll(chunks.get(column)!, (values, places) => index.find(values, places), into);
   }
 
   /**

@@ -6,6 +6,7 @@
 import { TABLE_COLUMN } from '@scs/protocol/sql';
 import type { ExecutionContext } from '../../execution-context.ts';
 import type { BatchColumn } from '../../kernel/batch.ts';
+import type { ScanColumn } from '../../kernel/columns.ts';
 import type { Program } from '../../kernel/program.ts';
 import type { Columns } from '../../statement.ts';
 import type { Footer } from '../parquet/footer.ts';
@@ -17,9 +18,9 @@ import { conversionOf } from './conversions.ts';
 import { TextIndex } from './text-index.ts';
 
 /** Whether the file has the column with the expected type, and in pages that can be read. */
-const hasReadable = (file: Footer, name: string, types: Columns): boolean =>
-  types.has(name) &&
-  file.types.get(name) === types.get(name) &&
+export const hasReadable = (file: Footer, name: string, type: string | undefined): boolean =>
+  type !== undefined &&
+  file.types.get(name) === type &&
   file.rowGroups.every(({ chunks }) => isReadable(chunks.get(name)!));
 
 /** The stored columns that a run reads from a segment of records. */
@@ -30,12 +31,12 @@ const namesReadFrom = (file: Footer, program: Program, types: Columns): string[]
   return [...required, ...scanned.filter((name) => file.types.has(name))];
 };
 
+export const canConvert = (column: ScanColumn, type: string | undefined, asNumbers: boolean): boolean =>
+  column.kind === 'listed' ? type === 'VARCHAR' : conversionOf(column, type, asNumbers) !== undefined;
+
 export const canConvertAll = (program: Program, types: Columns): boolean => {
   const asNumbers = areKeysNumbers(program, types);
-  return scannedColumns(program).every((column) => {
-    const type = types.get(column.from);
-    return column.kind === 'listed' ? type === 'VARCHAR' : conversionOf(column, type, asNumbers) !== undefined;
-  });
+  return scannedColumns(program).every((column) => canConvert(column, types.get(column.from), asNumbers));
 };
 
 /**
@@ -45,11 +46,11 @@ export const canConvertAll = (program: Program, types: Columns): boolean => {
 export const canReadDirectly = (program: Program, { columns: types, footers }: ExecutionContext): boolean => {
   if (types.get('subject') !== 'BIGINT') return false;
   if ((types.get(TABLE_COLUMN) ?? 'VARCHAR') !== 'VARCHAR') return false;
-  if (!hasReadable(footers.eligible, 'subject', types)) return false;
+  if (!hasReadable(footers.eligible, 'subject', 'BIGINT')) return false;
   for (const file of footers.segments) {
     // A segment with `removes` has no records, and only lists subjects.
     const names = file.removes ? ['subject'] : namesReadFrom(file, program, types);
-    if (!names.every((name) => hasReadable(file, name, types))) return false;
+    if (!names.every((name) => hasReadable(file, name, types.get(name)))) return false;
   }
   return canConvertAll(program, types);
 };
@@ -58,10 +59,7 @@ export const canReadDirectly = (program: Program, { columns: types, footers }: E
  * Returns one source for all lists of a stored column. A stored text is searched once, however many
  * lists the plan has for its column.
  */
-export const listedSource = (
-  from: string,
-  lists: readonly (Target & { readonly texts: readonly string[] })[],
-): Source => {
+const listedSource = (from: string, lists: readonly (Target & { readonly texts: readonly string[] })[]): Source => {
   const index = new TextIndex(lists.flatMap(({ texts }) => texts));
   const targets = lists.map(({ texts, width, numbers, known }): Target => {
     // Maps a text's position among all lists to its position in this list, or to 0.

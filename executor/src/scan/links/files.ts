@@ -7,7 +7,9 @@ import { quoteIdentifier } from '@scs/protocol/core';
 import { linkedSources } from '@scs/protocol/plan';
 import { linkedField, linkedFiles, ROW_FIELD, rowField, valueFile, type LinkedSize } from '@scs/protocol/sql';
 import type { ExecutionContext } from '../../execution-context.ts';
-import type { Input } from '../files.ts';
+import { columnsOf, type Input } from '../files.ts';
+import { check } from '../parquet/cursor.ts';
+import { readFooter, type Footer } from '../parquet/footer.ts';
 import { type Columns } from '../../statement.ts';
 
 export const ROW = quoteIdentifier(ROW_FIELD);
@@ -19,10 +21,21 @@ export interface OpenedLinks {
   /** The snapshot's columns, together with the linked ones. */
   readonly columns: Columns;
   readonly sizes: ReadonlyMap<string, LinkedSize>;
+  readonly footers: ReadonlyMap<string, Footer>;
 }
 
-/** Gives a file's highest row number plus 1, and its uncompressed bytes. */
-const SIZE_SQL = `SELECT 1 + max(${ROW}), (SELECT sum(total_uncompressed_size) FROM parquet_metadata($1)) FROM read_parquet($1)`;
+/** Returns a file's highest row number plus 1, and its uncompressed bytes. */
+const sizeOf = ({ rowGroups }: Footer): LinkedSize => {
+  let rows = 0;
+  let bytes = 0;
+  for (const { chunks } of rowGroups) {
+    const highest = chunks.get(ROW_FIELD)?.greatest;
+    check(highest?.length === BigInt64Array.BYTES_PER_ELEMENT, 'a linked file does not say its highest row number');
+    rows = Math.max(rows, 1 + Number(highest.readBigInt64LE()));
+    for (const { plainBytes } of chunks.values()) bytes += plainBytes;
+  }
+  return { rows, bytes };
+};
 
 /**
  * Adds the linked columns' types to the `stored` ones, and measures the files. Returns undefined if
@@ -36,13 +49,15 @@ export const openLinks = async (
   const links = linkedSources(plan);
   if (links.length === 0 || links.some(({ steps }) => stored.get(rowField(steps[0]!)) !== 'BIGINT')) return undefined;
   const sizes = new Map<string, LinkedSize>();
+  const footers = new Map<string, Footer>();
   const types = new Map<string, string | undefined>();
   for (const { name } of linkedFiles(links)) {
     const path = linkedPath(files, name);
     if (!path) return undefined;
-    const [[rows, bytes] = []] = await database.rows({ sql: SIZE_SQL, parameters: [path] });
-    sizes.set(name, { rows: Number(rows), bytes: Number(bytes) });
-    types.set(name, (await database.columns(path)).get('value'));
+    const footer = readFooter(path);
+    footers.set(name, footer);
+    sizes.set(name, sizeOf(footer));
+    types.set(name, (await columnsOf(database, path, footer)).get('value'));
   }
   const columns = new Map(stored);
   for (const link of links) {
@@ -51,7 +66,7 @@ export const openLinks = async (
     const type = file ? types.get(file.name) : 'BIGINT';
     if (type) columns.set(linkedField(link), type);
   }
-  return { columns, sizes };
+  return { columns, sizes, footers };
 };
 
 /** A query of a linked field's values under its own name, or undefined if it has no file. */

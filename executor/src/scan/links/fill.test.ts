@@ -1,4 +1,5 @@
-import { afterAll, expect, test } from 'vitest';
+import { join } from 'node:path';
+import { afterAll, expect, test, vi } from 'vitest';
 import type { Plan } from '@scs/protocol/plan';
 import type { PlanInputs } from '../../execution-context.ts';
 import { jobOf } from '../../jobs.ts';
@@ -8,7 +9,7 @@ import { beginHold } from '../../release-time.ts';
 import { bytesOf, SLICE_MEMORY_BYTES } from '../capacity.ts';
 import { inputPaths } from '../files.ts';
 import { joinedSegment, LINKED_PLANS, numberedRange } from '../../testing/linked-range.ts';
-import { temporaryFolder } from '../../testing/parquet.ts';
+import { temporaryFolder, writeQuery } from '../../testing/parquet.ts';
 
 const LIMITS = { memoryBytes: SLICE_MEMORY_BYTES, threads: 1, timeoutMs: 60_000 };
 /** Some lines have no item, and some have a number outside the table. */
@@ -20,8 +21,15 @@ const aFolder = (): string => folders.use(temporaryFolder()).path;
 const numbered = await numberedRange(aFolder(), RANGE);
 const ofOneItem = await numberedRange(aFolder(), { ...RANGE, item: '1' });
 const joined = { snapshot: await joinedSegment(aFolder(), RANGE), eligible: numbered.eligible };
+/** DuckDB reads a segment with this codec, and then its linked files too. */
+const snappy = await writeQuery(
+  join(aFolder(), 'lines'),
+  `FROM read_parquet('${numbered.snapshot}')`,
+  'FORMAT parquet',
+);
+const forDuckDb = { ...numbered, snapshot: snappy };
 const database = folders.use(
-  await (await StartedDatabase.start()).lock([numbered, ofOneItem, joined].flatMap(inputPaths), LIMITS),
+  await (await StartedDatabase.start()).lock([numbered, ofOneItem, joined, forDuckDb].flatMap(inputPaths), LIMITS),
 );
 
 const ran = async (plan: Plan, files: PlanInputs, memoryBytes = SLICE_MEMORY_BYTES) => {
@@ -40,6 +48,7 @@ test.each(Object.entries(LINKED_PLANS))(
   async (_, plan) => {
     const { outcome, work } = await ran(plan, numbered);
     expect(outcome).toEqual((await ran(plan, joined)).outcome);
+    expect(outcome).toEqual((await ran(plan, forDuckDb)).outcome);
 
     const inBatches = await ran(plan, numbered, work.bytes / 2);
     expect(inBatches.work.room).toBeLessThan(RANGE.records / 1.5);
@@ -50,6 +59,17 @@ test.each(Object.entries(LINKED_PLANS))(
     expect(other.work).toEqual(work);
   },
 );
+
+test.each([
+  ['a match', false],
+  ['a number', false],
+  ['a pattern', true],
+] as const)('%s opens DuckDB only if it must', async (name, isOpened) => {
+  using open = vi.spyOn(database, 'open');
+  using stream = vi.spyOn(database, 'stream');
+  await ran(LINKED_PLANS[name], numbered);
+  expect([open, stream].map(({ mock }) => mock.calls.length > 0)).toEqual([isOpened, isOpened]);
+});
 
 test('a missing file is found before any record is read', async () => {
   await expect(ran(LINKED_PLANS['a number'], { ...numbered, linked: [] })).rejects.toThrow('ColumnMissing');

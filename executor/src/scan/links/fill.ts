@@ -12,31 +12,34 @@
  * A linked column comes from another table through foreign keys, such as a purchase's product
  * category. Each further foreign key on the way is a hop. Row number 0 means that there is no row.
  */
-import type { DuckDBVector } from '@duckdb/node-api';
-import { quoteIdentifier } from '@scs/protocol/core';
-import type { ExecutionContext } from '../../execution-context.ts';
 import type { Batch, BatchColumn } from '../../kernel/batch.ts';
 import type { ScanColumn } from '../../kernel/columns.ts';
 import type { Program } from '../../kernel/program.ts';
-import { ColumnSql, saltOf } from '../column-sql.ts';
-import { areKeysNumbers } from '../reader.ts';
-import { numbersOf } from '../vectors.ts';
-import { linkedPath, ROW } from './files.ts';
-import { lookupsOf, type SizedFile } from './lookups.ts';
-
-/** Copies a vector as the scan does for its own columns. */
-type Copy = (vector: DuckDBVector, into: BatchColumn, at: number) => void;
-
-const DIGIT_ZERO = '0'.charCodeAt(0);
-const ROW_NUMBER = `CAST(r.${ROW} AS INTEGER)`;
+import { lookupsOf, type Lookup, type SizedFile } from './lookups.ts';
+import { UNUSED, USED, type LinkReader } from './reader.ts';
 
 /** Returns `row`, or 0 if it lies beyond the table, so that no row number can fail a Task. */
 const within = (row: number, rows: number): number => row & -Number(row >>> 0 < rows);
 
+/** The batch's records from `first` up to, but without, `end`. */
+interface Span {
+  readonly first: number;
+  readonly end: number;
+}
+
 /**
- * Marks the records of other tables as NULL, because the scan writes nothing for them. A record's
- * entry in `groups` is `person * tables + table`.
+ * Returns the span from a table's first record to its last. A record's entry in `groups` is
+ * `person * tables + table`, and record 0 must stay NULL.
  */
+const spanOf = (table: number, groups: Int32Array, tables: number): Span => {
+  let first = 1;
+  let end = groups.length;
+  while (first < end && groups[first]! % tables !== table) first++;
+  while (first < end && groups[end - 1]! % tables !== table) end--;
+  return { first, end };
+};
+
+/** Marks the records of other tables as NULL, because the scan writes nothing for them. */
 const clearOthers = ({ column: { table }, known }: BatchColumn, groups: Int32Array, tables: number): void => {
   for (let i = 0; i < known.length; i++) known[i]! &= Number(groups[i]! % tables === table);
 };
@@ -54,13 +57,8 @@ const follow = (rows: Int32Array, next: Int32Array): void => {
   for (let i = 0; i < rows.length; i++) rows[i] = next[within(rows[i]!, next.length)]!;
 };
 
-/** Sets the character '1' for each row in use. DuckDB casts `digits` to a string of bits. */
-const markUsed = (rows: Int32Array, digits: Uint8Array): void => {
-  for (let i = 0; i < rows.length; i++) digits[within(rows[i]!, digits.length)] = DIGIT_ZERO + 1;
-};
-
-const notePlaces = (rows: Int32Array, places: Int32Array, first: number): void => {
-  for (let i = 0; i < rows.length; i++) places[rows[i]!] = first + i;
+const markUsed = (rows: Int32Array, marks: Uint8Array): void => {
+  for (let i = 0; i < rows.length; i++) marks[within(rows[i]!, marks.length)] = USED;
 };
 
 /**
@@ -91,10 +89,9 @@ const gather = (places: Int32Array, from: Values, { width, numbers, known }: Bat
 };
 
 export class LinkFiller {
-  readonly #execution: ExecutionContext;
   readonly #program: Program;
   readonly #batch: Batch;
-  readonly #copy: Copy;
+  readonly #reader: LinkReader;
   /** Each record's row number in the table that its lookup has reached. */
   readonly #rowOfRecord: Int32Array;
   /** For each row of a file, its row in the next table or its place among the decoded values. */
@@ -103,14 +100,13 @@ export class LinkFiller {
   /** One column's values of the rows in use, from place 1 on. Place 0 is NULL. */
   readonly #usedValues: Values;
 
-  constructor(execution: ExecutionContext, program: Program, batch: Batch, copy: Copy) {
+  constructor(program: Program, batch: Batch, reader: LinkReader) {
     const lookups = lookupsOf(program);
     const files = lookups.flatMap(({ hops, values }) => hops.concat(values ?? []));
     const mostRows = Math.max(0, ...files.map(({ rows }) => rows));
-    this.#execution = execution;
     this.#program = program;
     this.#batch = batch;
-    this.#copy = copy;
+    this.#reader = reader;
     this.#rowOfRecord = new Int32Array(lookups.length > 0 ? batch.groups.length : 0);
     this.#nextOfRow = new Int32Array(mostRows);
     this.#usedMask = Buffer.alloc(mostRows);
@@ -120,81 +116,49 @@ export class LinkFiller {
 
   /** Fills the linked columns of the batch's first `records` records. */
   async fill(records: number): Promise<void> {
-    const rows = this.#rowOfRecord.subarray(0, records);
-    // Record 0 must stay NULL.
-    const groups = this.#batch.groups.subarray(1);
-    const partOf = (column: ScanColumn): BatchColumn => this.#recordsOf(column, records);
-    const lookups = lookupsOf(this.#program);
+    const groups = this.#batch.groups.subarray(0, records + 1);
     const tables = this.#program.tables.length;
-    if (tables > 1)
-      for (const start of new Set(lookups.map((lookup) => lookup.start))) clearOthers(partOf(start), groups, tables);
-    for (const { start, hops, values, columns } of lookups) {
-      readStarts(partOf(start), rows);
-      for (const hop of hops) follow(rows, await this.#readHop(hop));
-      if (values) await this.#decode(values, rows, columns.map(partOf));
-      else for (const column of columns) writeFound(rows, partOf(column));
+    for (const [start, lookups] of Map.groupBy(lookupsOf(this.#program), (lookup) => lookup.start)) {
+      const span = spanOf(start.table, groups, tables);
+      if (tables > 1) clearOthers(this.#partOf(start, span), groups.subarray(span.first), tables);
+      for (const lookup of lookups) await this.#lookUp(lookup, span);
     }
   }
 
-  /** A view of a column's first so many records, without record 0. */
-  #recordsOf(column: ScanColumn, records: number): BatchColumn {
-    const { width, numbers, known } = this.#batch.columns.find((one) => one.column === column)!;
-    const perValue = width / 4;
-    const end = records + 1;
-    return { column, width, numbers: numbers.subarray(perValue, end * perValue), known: known.subarray(1, end) };
+  async #lookUp({ start, hops, values, columns }: Lookup, span: Span): Promise<void> {
+    const rows = this.#rowOfRecord.subarray(span.first, span.end);
+    const targets = columns.map((column) => this.#partOf(column, span));
+    readStarts(this.#partOf(start, span), rows);
+    for (const hop of hops) {
+      const next = this.#nextOfRow.subarray(0, hop.rows).fill(0);
+      await this.#reader.readHop(hop.name, next);
+      follow(rows, next);
+    }
+    if (values) await this.#decode(values, rows, targets);
+    else for (const target of targets) writeFound(rows, target);
   }
 
-  /** Returns the next table's row for each row. */
-  async #readHop({ name, rows }: SizedFile): Promise<Int32Array> {
-    const { database, files } = this.#execution;
-    const next = this.#nextOfRow.subarray(0, rows).fill(0);
-    const selected = [ROW_NUMBER, 'coalesce(TRY_CAST(value AS INTEGER), 0)'];
-    const query = { selected, from: 'read_parquet($1) r', parameters: [linkedPath(files, name)!] };
-    await database.stream(query, (vectors) => {
-      const from = numbersOf(vectors[0]!, 1);
-      const to = numbersOf(vectors[1]!, 1);
-      for (let i = 0; i < from.length; i++) next[from[i]!] = to[i]!;
-    });
-    return next;
+  /** A view of a column's records in the span. */
+  #partOf(column: ScanColumn, { first, end }: Span): BatchColumn {
+    const { width, numbers, known } = this.#batch.columns.find((one) => one.column === column)!;
+    const perValue = width / 4;
+    return {
+      column,
+      width,
+      numbers: numbers.subarray(first * perValue, end * perValue),
+      known: known.subarray(first, end),
+    };
   }
 
   /** Steps 2 to 4. They overwrite `rows`. */
   async #decode(file: SizedFile, rows: Int32Array, targets: readonly BatchColumn[]): Promise<void> {
-    const digits = this.#usedMask.subarray(0, file.rows).fill(DIGIT_ZERO);
-    markUsed(rows, digits);
+    const marks = this.#usedMask.subarray(0, file.rows).fill(UNUSED);
+    markUsed(rows, marks);
     // A row that the file lacks keeps place 0.
     const places = this.#nextOfRow.subarray(0, file.rows).fill(0);
-    const count = await this.#decodeUsed(file, digits, places, targets);
+    const count = await this.#reader.decodeUsed(file.name, marks, places, targets);
     follow(rows, places);
     for (const target of targets) gather(rows, this.#setAside(target, count), target);
-  }
-
-  /**
-   * Decodes the rows that `digits` marks into the start of each target, and notes their `places`.
-   * Returns the number of those rows.
-   */
-  async #decodeUsed(
-    file: SizedFile,
-    digits: Buffer,
-    places: Int32Array,
-    targets: readonly BatchColumn[],
-  ): Promise<number> {
-    const { database, files, columns: types } = this.#execution;
-    const sql = new ColumnSql(saltOf(this.#program));
-    const expressions = targets.map(({ column }) => sql.column(column, types, areKeysNumbers(this.#program, types)));
-    const selected = [ROW_NUMBER, ...new Set(expressions)];
-    const path = sql.parameters.add(linkedPath(files, file.name)!);
-    const used = sql.parameters.add(digits.toString('latin1'));
-    const from = `(SELECT ${ROW}, value AS ${quoteIdentifier(targets[0]!.column.from)} FROM read_parquet(${path}) r
-      WHERE get_bit(CAST(${used} AS BIT), ${ROW_NUMBER}) = 1) r ${sql.joins.join(' ')}`;
-    let count = 0;
-    await database.stream({ selected, from, parameters: sql.parameters.list }, (vectors) => {
-      for (const [i, target] of targets.entries())
-        this.#copy(vectors[selected.indexOf(expressions[i]!)]!, target, count);
-      notePlaces(numbersOf(vectors[0]!, 1), places, 1 + count);
-      count += vectors[0]!.itemCount;
-    });
-    return count;
   }
 
   /** Copies a target's decoded values out of it, because `gather` overwrites them. */

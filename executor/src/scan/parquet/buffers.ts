@@ -29,12 +29,8 @@ const lengthsOf = ({ rows, subjects, texts }: BufferSizes) => ({
   /** The index of each row's subject and of its table, each plus 1, or 0 if the row has none. */
   people: rows,
   tables: rows,
-  /** Takes the NULL flags of columns whose flags nobody reads, one byte for each row. */
-  ignored: rows / 4,
   /** A byte for each subject, indexed by the values of `people`. It is 1 if the subject counts. */
   isWanted: (subjects + 1) / 4,
-  /** The row numbers 0, 1, 2 and so on. */
-  allRows: rows,
   /** The numbers of the rows that belong to one table and to a wanted subject. */
   chosenRows: rows,
 });

@@ -8,7 +8,7 @@ const ELEMENT = { type: 1, repetition: 3, name: 4, convertedType: 6, logicalType
 const ROW_GROUP = { chunks: 1, rows: 3 };
 const CHUNK_METADATA = 3;
 const CHUNK = { codec: 4, plainBytes: 6, bytes: 7, dataOffset: 9, dictionaryOffset: 11, statistics: 12 };
-const NULL_COUNT = 3;
+const STATISTICS = { nulls: 3, greatest: 5 };
 const PHYSICAL = { int32: 1, int64: 2, bytes: 6, fixedBytes: 7 };
 const CONVERTED = { utf8: 0, date: 6, int32: 17, int64: 18 };
 const LOGICAL_UUID = 14;
@@ -29,6 +29,8 @@ export interface Chunk {
   readonly rows: number;
   /** The rows that are not NULL, or all rows if the file does not say. */
   readonly present: number;
+  /** The greatest value in Parquet's plain encoding, if the file says. */
+  readonly greatest: Buffer | undefined;
   readonly codec: number;
   readonly offset: number;
   readonly bytes: number;
@@ -99,7 +101,7 @@ const readMetadata = ({ path, end }: ParquetFile): Struct => {
 const columnOf = (element: Struct): SchemaColumn => {
   const repetition = element.number(ELEMENT.repetition);
   check(repetition <= OPTIONAL, 'a column is nested');
-  return { name: element.text(ELEMENT.name), type: typeOf(element), isNullable: repetition === OPTIONAL };
+  return { name: element.bytes(ELEMENT.name).toString(), type: typeOf(element), isNullable: repetition === OPTIONAL };
 };
 
 const chunkOf = (
@@ -113,9 +115,10 @@ const chunkOf = (
   check(offset + bytes <= end, 'a column lies outside of the file');
   const codec = chunk.number(CHUNK.codec);
   const statistics = chunk.has(CHUNK.statistics) ? chunk.struct(CHUNK.statistics) : undefined;
-  const present = rows - (statistics?.has(NULL_COUNT) ? statistics.number(NULL_COUNT) : 0);
+  const present = rows - (statistics?.has(STATISTICS.nulls) ? statistics.number(STATISTICS.nulls) : 0);
+  const greatest = statistics?.has(STATISTICS.greatest) ? statistics.bytes(STATISTICS.greatest) : undefined;
   const plainBytes = chunk.number(CHUNK.plainBytes);
-  return { path, type, isNullable, rows, present, codec, offset, bytes, plainBytes };
+  return { path, type, isNullable, rows, present, greatest, codec, offset, bytes, plainBytes };
 };
 
 const rowGroupOf = (group: Struct, columns: readonly SchemaColumn[], file: ParquetFile): RowGroup => {

@@ -5,7 +5,7 @@
  *
  * A compiled loop takes the number of turns in place of the `Builder`. Arrays are addresses, and
  * the caller checks their lengths. The last argument of `get` and `set` is an element's width in
- * bytes, which is 4 if left out.
+ * bytes, which is 4 if left out. Numbers of 4 bytes are read without a sign.
  */
 import { compileModule, type Memory } from '../../kernel/batch.ts';
 import { encodeModule } from '../../kernel/encode.ts';
@@ -16,6 +16,7 @@ import { Size } from '../../kernel/sizes.ts';
 import {
   add,
   and,
+  divide,
   greatest,
   isBelow,
   isEqual,
@@ -28,20 +29,52 @@ import {
   type Word,
 } from '../../kernel/words.ts';
 
-const ABSOLUTE = new Addresses(() => 0);
+/** A loop takes so many turns at once. They share the work of counting and of finding addresses. */
+const LANES = 8;
 
-const builderOf = (routine: Routine) => {
-  const address = (array: Word, index: Word, width: Width): Word => add(array, multiply(index, width));
-  return {
-    each: (build: (index: Word) => void): void => routine.loop(new Size(routine.parameters[0]!, Number), build),
-    variable: (initial: Word) => routine.variable(initial),
-    get: (array: Word, index: Word, width: Width = 4): Word =>
-      routine.read(ABSOLUTE.load(address(array, index, width), width)),
-    set: (array: Word, index: Word, value: Word, width: Width = 4): void =>
-      routine.write(ABSOLUTE.store(address(array, index, width), width, value)),
-  };
+/** The turn `first + lane`. `first` is a multiple of `LANES`, and `lane` is below that. */
+interface Turn {
+  readonly first: Word;
+  readonly lane: Word;
+}
+const isTurn = (index: Word | Turn): index is Turn => typeof index === 'object' && 'lane' in index;
+const numberOf = ({ first, lane }: Turn): Word => add(first, lane);
+
+/** The address of an array's element, with a constant part that the instruction adds for free. */
+const placeOf = (array: Word, index: Word | Turn, width: Width): [Addresses, Word] => {
+  const at = (variable: Word, constant: number): [Addresses, Word] => [
+    new Addresses(() => constant * width),
+    add(array, multiply(variable, width)),
+  ];
+  if (!isTurn(index)) return at(index, 0);
+  return typeof index.lane === 'number' ? at(index.first, index.lane) : at(numberOf(index), 0);
 };
+
+const builderOf = (routine: Routine) => ({
+  each: (build: (turn: Turn) => void): void => {
+    const count = routine.parameters[0]!;
+    routine.loop(new Size(divide(count, LANES), Number), (group) => {
+      for (let lane = 0; lane < LANES; lane++) build({ first: multiply(group, LANES), lane });
+    });
+    routine.loop(new Size(and(count, LANES - 1), Number), (lane) => build({ first: and(count, -LANES), lane }));
+  },
+  variable: (initial: Word) => routine.variable(initial),
+  get: (array: Word, index: Word | Turn, width: Width = 4): Word => {
+    const [addresses, address] = placeOf(array, index, width);
+    return routine.read(width === 4 ? addresses.loadUnsigned(address) : addresses.load(address, width));
+  },
+  set: (array: Word, index: Word | Turn, value: Word, width: Width = 4): void => {
+    const [addresses, address] = placeOf(array, index, width);
+    routine.write(addresses.store(address, width, value));
+  },
+});
 type Builder = ReturnType<typeof builderOf>;
+
+/** The byte and the bit at which a turn's number of `bits` bits begins. Eight fill whole bytes. */
+const packedAt = (packed: Word, bits: Word, { first, lane }: Turn): { start: Word; shift: Word } => {
+  const bit = multiply(lane, bits);
+  return { start: add(add(packed, multiply(shiftRight(first, 3), bits)), shiftRight(bit, 3)), shift: and(bit, 7) };
+};
 
 /**
  * Copies the numbers of the listed `rows`. `codes` has a code for each row, and `entries` a number
@@ -57,7 +90,7 @@ const gather =
     });
 
 const LOOPS = {
-  ascend: ({ each, set }: Builder, into: Word, first: Word): void => each((i) => set(into, i, add(first, i))),
+  ascend: ({ each, set }: Builder, into: Word, first: Word): void => each((i) => set(into, i, add(first, numberOf(i)))),
 
   /**
    * Unpacks codes of `bits` bits, and adds `offset` to each. `results` gets the sum and the maximum
@@ -74,9 +107,8 @@ const LOOPS = {
     const sum = variable(0);
     const maximum = variable(0);
     each((i) => {
-      const bit = multiply(i, bits);
-      const word = get(add(packed, shiftRight(bit, 3)), 0, 8);
-      const code = and(shiftRight(word, and(bit, 7)), subtract(shiftLeft(1, bits), 1));
+      const { start, shift } = packedAt(packed, bits, i);
+      const code = and(shiftRight(get(start, 0, 8), shift), subtract(shiftLeft(1, bits), 1));
       sum.set(add(sum.get(), code));
       maximum.set(greatest(maximum.get(), code));
       set(into, i, add(code, offset));
@@ -95,12 +127,11 @@ const LOOPS = {
     // Shift counts wrap at 64, so the mask of 64 bits needs a case of its own.
     const mask = select(isEqual(bits, 64), -1, subtract(shiftLeft(1, bits), 1));
     each((i) => {
-      const bit = multiply(i, bits);
-      const start = add(packed, shiftRight(bit, 3));
-      const lower = shiftRight(get(start, 0, 8), and(bit, 7));
-      // A delta can reach into a ninth byte. That byte moves up by 64 - bit % 8, in two shifts
+      const { start, shift } = packedAt(packed, bits, i);
+      const lower = shiftRight(get(start, 0, 8), shift);
+      // A delta can reach into a ninth byte. That byte moves up by 64 - shift, in two shifts
       // because the count can be 64.
-      const upper = shiftLeft(shiftLeft(get(start, 8, 1), 1), subtract(63, and(bit, 7)));
+      const upper = shiftLeft(shiftLeft(get(start, 8, 1), 1), subtract(63, shift));
       value.set(add(value.get(), add(base, and(or(lower, upper), mask))));
       set(into, i, value.get(), 8);
     });
@@ -117,6 +148,10 @@ const LOOPS = {
       next.set(add(next.get(), level));
     });
   },
+
+  /** Writes the entry of each row's code. */
+  lookUp: ({ each, get, set }: Builder, codes: Word, entries: Word, into: Word): void =>
+    each((row) => set(into, row, get(entries, get(codes, row)))),
 
   gatherNarrow: gather(4),
   gatherWide: gather(8),
@@ -152,7 +187,7 @@ const LOOPS = {
   ): void => {
     const count = variable(0);
     each((row) => {
-      set(into, count.get(), row);
+      set(into, count.get(), numberOf(row));
       count.set(add(count.get(), and(get(isWanted, get(people, row), 1), isEqual(get(tables, row), table))));
     });
     set(results, 0, count.get());

@@ -72,6 +72,10 @@ const decompress = (stored: Uint8Array, bytes: number): Uint8Array => {
   }
 };
 
+/** Whether the levels are one run of so many 1s, as in a page without NULL. */
+const isRunOfOnes = (levels: Cursor, rows: number): boolean =>
+  rows > 0 && levels.varint() === 2 * rows && levels.byte() === 1;
+
 export class PageReader {
   readonly #buffers: Buffers;
   /** Holds the bytes of the current chunk. */
@@ -143,7 +147,9 @@ export class PageReader {
   #readLevels(page: Cursor, content: Struct): number {
     check(content.number(CONTENT.levelEncoding) === ENCODING.runs, 'the levels have an unknown encoding');
     const levels = this.#buffers.levels.subarray(0, content.number(CONTENT.count));
-    return readCodes(new Cursor(page.take(page.int32())), levels, this.#buffers, { bits: 1, limit: 2, offset: 0 });
+    const stored = page.take(page.int32());
+    if (isRunOfOnes(new Cursor(stored), levels.length)) return levels.length;
+    return readCodes(new Cursor(stored), levels, this.#buffers, { bits: 1, limit: 2, offset: 0 });
   }
 
   #values({ type }: Chunk, page: Cursor, encoding: number, count: number): Values {

@@ -64,10 +64,10 @@ export class Struct {
     return value;
   }
 
-  text(field: number): string {
+  bytes(field: number): Buffer {
     const value = this.#fields.get(field);
     check(value instanceof Uint8Array, 'the metadata lacks a text');
-    return Buffer.from(value).toString();
+    return Buffer.from(value);
   }
 
   struct(field: number): Struct {
