@@ -45,16 +45,32 @@ export interface Sides {
 /** Gives the keys that order right rows whose join keys are equal. */
 type RowOrder = (row: Row) => readonly Whole[];
 
+/** A left row's partners are neighbours in `sorted`. These results say nothing unless it `canMatch`. */
 interface RightIndex {
   readonly sorted: Sorted;
-  /** The keys under which a left row finds its partners. */
-  readonly soughtBy: (row: Row) => Whole[];
+  /** The position of a left row's first partner, and that behind its last. */
+  readonly startOf: (row: Row) => Word;
+  readonly endOf: (row: Row) => Word;
+  /** 1 if the right row at this position is a partner of the left row. */
+  readonly isPartner: (position: Word, row: Row) => Word;
 }
 
 const LEFT = 0;
 const RIGHT = 1;
 
-/** Sorts the right side by the keys of `on`, and rows with equal keys by `orderOf`. */
+/** A NULL matches only with `orNull`, and never in a column of the type `key`, such as a visit's number. */
+const matchesNull = ({ left, orNull }: Join['on'][number], { columns }: Row): boolean =>
+  Boolean(orNull) && columns.get(left)!.type !== 'key';
+
+/** Returns 1 if a left row's values of `on` can match. */
+const canMatch = (on: Join['on'], row: Row): Word =>
+  all(...on.map((pair) => (matchesNull(pair, row) ? 1 : row.columns.get(pair.left)!.known)));
+
+/**
+ * Sorts the right side by the keys of `on`. Among equal keys, the rows that can be partners come
+ * first, by `orderOf`. A search for the first one thus compares the keys alone, which for one key
+ * of 64 bits is a single word.
+ */
 const indexRightSide = (person: Person, on: Join['on'], { left, right }: Sides, orderOf: RowOrder): RightIndex => {
   // Both sides need keys of one type and range, so the other side gives row 0 as a sample.
   const keysOf = (side: typeof LEFT | typeof RIGHT, a: Row, b: Row): Whole[] =>
@@ -63,26 +79,23 @@ const indexRightSide = (person: Person, on: Join['on'], { left, right }: Sides, 
       // Two free texts compare as they are. Unifying their pointers would observe the order.
       const values = given.every(({ open }) => open) ? given : unify(given);
       const numbers = values.map((value) => masked(identityOf(value), value.known));
-      return [flag(values[side]!.known), whole(numbers[side]!.words, spanning(...numbers))];
+      const number = whole(numbers[side]!.words, spanning(...numbers));
+      return matchesNull(pair, a) ? [flag(values[side]!.known), number] : [number];
     });
+  const neverNull = on.filter((pair) => !matchesNull(pair, left.at(0)));
   const sorted = sortRows(person, right.rows, (index) => {
     const row = right.at(index);
-    return [flag(not(row.exists)), ...keysOf(RIGHT, left.at(0), row), ...orderOf(row)];
+    const canBePartner = all(row.exists, ...neverNull.map((pair) => row.columns.get(pair.right)!.known));
+    return [...keysOf(RIGHT, left.at(0), row), flag(not(canBePartner)), ...orderOf(row)];
   });
-  return { sorted, soughtBy: (row: Row): Whole[] => [flag(0), ...keysOf(LEFT, row, right.at(0))] };
+  const soughtBy = (row: Row): Whole[] => keysOf(LEFT, row, right.at(0));
+  return {
+    sorted,
+    startOf: (row) => sorted.search(soughtBy(row), 'start'),
+    endOf: (row) => sorted.search([...soughtBy(row), flag(0)], 'end'),
+    isPartner: (position, row) => sorted.hasKeys(position, [...soughtBy(row), flag(0)]),
+  };
 };
-
-/**
- * Returns 1 if a left row's values of `on` can match. A NULL matches only with `orNull`, and never
- * in a column of the type `key`, such as a visit's number.
- */
-const canMatch = (on: Join['on'], { columns }: Row): Word =>
-  all(
-    ...on.map(({ left, orNull }) => {
-      const { type, known } = columns.get(left)!;
-      return orNull && type !== 'key' ? 1 : known;
-    }),
-  );
 
 /** A value of the right side. It is NULL unless `isShown`. */
 const rightValue = (value: Value, exists: Word, isShown: Word): Value =>
@@ -136,12 +149,12 @@ const firstPartners = (
 ): ((index: Word) => Row) => {
   const { left, right } = sides;
   if (on.length === 0 && right.rows === ONE_ROW) return () => right.at(0);
-  const { sorted, soughtBy } = indexRightSide(person, on, sides, orderOf);
+  const { sorted, startOf, isPartner } = indexRightSide(person, on, sides, orderOf);
   const partners = copied ? byRank(person, right, sorted, copied) : right;
   const partnerAt = person.computed(left.rows, (index) => {
     const row = left.at(index);
-    const position = sorted.search(soughtBy(row), 'start');
-    const isFound = all(canMatch(on, row), sorted.hasKeys(position, soughtBy(row)));
+    const position = startOf(row);
+    const isFound = all(canMatch(on, row), isPartner(position, row));
     return word.select(isFound, copied ? position : sorted.rowAt(position), -1);
   });
   return (index) => rowOrNone(partners, partnerAt(index));
@@ -150,11 +163,10 @@ const firstPartners = (
 /** Gives each left row a partner without columns, if a live right row has its keys. */
 const anyPartners = (person: Person, on: Join['on'], { left, right }: Sides): ((index: Word) => Row) => {
   const liveRows: Frame = { ...right, at: (index) => ({ ...right.at(index), exists: right.at(index).live }) };
-  const { sorted, soughtBy } = indexRightSide(person, on, { left, right: liveRows }, () => []);
+  const { startOf, isPartner } = indexRightSide(person, on, { left, right: liveRows }, () => []);
   const isFound = person.computed(left.rows, (index) => {
     const row = left.at(index);
-    const keys = soughtBy(row);
-    return all(canMatch(on, row), sorted.hasKeys(sorted.search(keys, 'start'), keys));
+    return all(canMatch(on, row), isPartner(startOf(row), row));
   });
   return (index) => ({ columns: new Map(), ties: [], exists: isFound(index), live: isFound(index) });
 };
@@ -296,7 +308,7 @@ interface Runs {
  * without any places is overwritten by the next.
  */
 const reserveRuns = (person: Person, on: Join['on'], left: Frame, rightIndex: RightIndex, size: OutputSize): Runs => {
-  const { sorted, soughtBy } = rightIndex;
+  const { startOf, endOf } = rightIndex;
   const { rows, maxPairsPerRow, unpairedPlaces } = size;
   const leftRows = person.array(rows.plus(1), 4);
   const firstPlaces = person.array(left.rows, 4);
@@ -304,8 +316,8 @@ const reserveRuns = (person: Person, on: Join['on'], left: Frame, rightIndex: Ri
   const filled = person.variable(0);
   person.loop(left.rows, (index) => {
     const row = left.at(index);
-    const start = sorted.search(soughtBy(row), 'start');
-    const matches = word.select(canMatch(on, row), word.subtract(sorted.search(soughtBy(row), 'end'), start), 0);
+    const start = startOf(row);
+    const matches = word.select(canMatch(on, row), word.subtract(endOf(row), start), 0);
     const places = word.select(row.exists, word.add(word.least(matches, maxPairsPerRow), unpairedPlaces), 0);
     const place = filled.get();
     leftRows.set(place, index);

@@ -84,14 +84,13 @@ const agree = (a: readonly Word[], b: readonly Word[]): Word =>
  */
 const binarySearch = (person: Person, rows: Size, isPassed: (position: Word) => Word): Word => {
   const turns = rows.plus(1).doublings;
+  const highestBit = word.shiftLeft(1, word.subtract(turns.word, 1));
   const rowsPassed = person.variable(0);
   person.loop(turns, (turn) => {
     const before = rowsPassed.get();
-    const bit = word.subtract(word.subtract(turns.word, 1), turn);
-    const after = word.add(before, word.shiftLeft(1, bit));
-    const last = word.subtract(after, 1);
-    const isLastPassed = isPassed(last);
-    rowsPassed.set(word.select(all(word.isLess(last, rows.word), isLastPassed), after, before));
+    // A probe beyond the rows goes to the last one. If that is passed, all are.
+    const after = word.least(word.add(before, word.shiftRight(highestBit, turn)), rows.word);
+    rowsPassed.set(word.select(isPassed(word.subtract(after, 1)), after, before));
   });
   return rowsPassed.get();
 };
@@ -119,6 +118,7 @@ export const sortRows = (person: Person, rows: Size, keysAt: (row: Word) => read
     },
     search: (keys, side) => {
       const { words, bits } = packed(keys);
+      if (bits === 0) return side === 'start' ? 0 : rows.word;
       if (side === 'start')
         return binarySearch(person, rows, (position) => precedes(prefixAt(word.uncached(position), bits), words));
       // A search for the end follows one for the start, which has cached its rows.
