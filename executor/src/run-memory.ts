@@ -17,6 +17,12 @@ let spare: Memory | undefined;
 /** The bytes that runs have allocated or dropped, and that only a garbage collection frees. */
 let uncollectedBytes = 0;
 
+/** A collection takes longer than a small task, so a memory up to this size is wiped instead. */
+const MAX_WIPED_BYTES = 64 * 1024 ** 2;
+/** A process without a task for so long gives that memory back. */
+const IDLE_MS = 30_000;
+let idleTimer: NodeJS.Timeout | undefined;
+
 /** Frees all that earlier runs have left, and with it their records. */
 export const freeRunMemory = async (): Promise<void> => {
   spare = undefined;
@@ -27,8 +33,18 @@ export const freeRunMemory = async (): Promise<void> => {
   await setImmediate();
 };
 
+/** Call it after each task, so that the next one finds none of its records in its memory. */
+export const clearRunMemory = async (): Promise<void> => {
+  if (!spare || uncollectedBytes > 0 || spare.buffer.byteLength > MAX_WIPED_BYTES) return freeRunMemory();
+  new Uint8Array(spare.buffer).fill(0);
+  clearTimeout(idleTimer);
+  idleTimer = setTimeout(() => void freeRunMemory(), IDLE_MS).unref();
+};
+
 /** Memory of at least `bytes`, for a run that allocates `otherBytes` beside it. */
 export const takeMemory = async (bytes: number, otherBytes: number): Promise<Memory> => {
+  // A collection within the padded time could make the run late.
+  clearTimeout(idleTimer);
   const spareBytes = spare?.buffer.byteLength ?? 0;
   const spareFits = spareBytes >= bytes && spareBytes + otherBytes <= SLICE_MEMORY_BYTES;
   const reused = spareFits ? spare : undefined;

@@ -4,7 +4,7 @@
  */
 import { status } from '@grpc/grpc-js';
 import type { Work } from '@scs/proto';
-import { freeRunMemory } from './run-memory.ts';
+import { clearRunMemory } from './run-memory.ts';
 import { workUntilReleased, type ExecutorEnding, type ExecutorPorts } from './work.ts';
 
 type Sidecar = ExecutorPorts['enclave'];
@@ -50,6 +50,6 @@ export const workInWarmPod = async (ports: ExecutorPorts, alwaysFresh: boolean):
     };
     const ending = await workUntilReleased({ ...ports, enclave: forOneTask(ports, accepts) });
     if (needsOwnProcess || ending.code === 'Failed' || ports.stopped()) return ending;
-    await freeRunMemory();
+    await clearRunMemory();
   }
 };
