@@ -28,8 +28,9 @@ const source = (name: string, kind: 'text' | 'number' | 'nullableBoolean', linke
   derivation: { kind, from: linkedField(linked) },
   linked,
 });
-const SOURCES = [
+const SOURCES: ColumnSource[] = [
   source('name', 'text', NAME),
+  { name: 'listed', derivation: { kind: 'values', from: linkedField(NAME), values: ['a', 'b'] }, linked: NAME },
   source('price', 'number', PRICE),
   source('found', 'nullableBoolean', FOUND),
 ];
@@ -43,6 +44,7 @@ export const LINKED_PLANS = {
   'a match': report(planOf([scan('found'), filter(0, column('found'))], [], COUNT)),
   'a number': report(planOf([scan('price')], [], [wide({ fn: 'sum', value: column('price') })])),
   'a missing text': report(planOf([scan('name')], [], [wide({ fn: 'count', value: column('name') })])),
+  'a listed text': report(planOf([scan('listed')], [], [wide({ fn: 'count', value: column('listed') })])),
   'a pattern': report(planOf([scan('name'), filter(0, isLike('name'))], [], COUNT)),
   'distinct texts': report(planOf([scan('name')], [], [wide({ fn: 'countDistinct', value: column('name') })])),
   'the least text': report(
@@ -59,13 +61,14 @@ export interface LinkedRange {
   readonly items: number;
   /** SQL for the item's row number of the line `i`. */
   readonly item: string;
-  /** Every name begins with so many characters of four bytes. */
+  /** Every name but a few listed ones begins with so many characters of four bytes. */
   readonly prefix: number;
 }
 
 const itemsSql = ({ items, prefix }: LinkedRange): string =>
   `(SELECT i AS id, nullif(hash(i) % ${items}, 0)::BIGINT AS parent, nullif(i * i % 199, 4) AS price,
-     if(i % 7 = 0, NULL, repeat('𐐀', ${prefix}) || hash(i, 1)) AS name FROM range(1, ${items + 1}) t(i))`;
+     CASE WHEN i % 7 = 0 THEN NULL WHEN i % 100 = 2 THEN 'b' ELSE repeat('𐐀', ${prefix}) || hash(i, 1) END AS name
+     FROM range(1, ${items + 1}) t(i))`;
 const linesSql = ({ records, item }: LinkedRange): string =>
   `(SELECT i // 5 AS subject, (${item})::BIGINT AS item FROM range(${records}) t(i))`;
 

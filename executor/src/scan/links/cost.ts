@@ -15,6 +15,8 @@ const NS = {
   query: 10e6,
   row: 200,
   byte: 4,
+  /** To hash a byte, if the direct reader searches all of a file's texts in a list. */
+  searchedByte: 4,
   /** To pass a record in order, and to reach a place that is not in the processor's cache. */
   inOrder: 5,
   uncached: 20,
@@ -27,11 +29,11 @@ const CACHED_ROWS = 2 ** 14;
 
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0);
 
+const paddedBytes = ({ bytes }: SizedFile): number => 2 ** Math.ceil(Math.log2(Math.max(bytes, MIN_FILE_BYTES)));
+
 /** The time to read a file once. Its rows are padded, and its bytes rounded up to a power of 2. */
-const readingNs = ({ rows, bytes }: SizedFile): number => {
-  const paddedBytes = 2 ** Math.ceil(Math.log2(Math.max(bytes, MIN_FILE_BYTES)));
-  return NS.query + NS.row * paddedCount(rows, ROW_STEP) + NS.byte * paddedBytes;
-};
+const readingNs = (file: SizedFile): number =>
+  NS.query + NS.row * paddedCount(file.rows, ROW_STEP) + NS.byte * paddedBytes(file);
 
 /** The time to reach one row's place in an array. */
 const reachingNs = ({ rows }: SizedFile): number => (rows <= CACHED_ROWS ? NS.inOrder : NS.uncached);
@@ -57,7 +59,8 @@ const lookupNs = ({ hops, values, columns }: Lookup, { records, batches }: RunSi
   // Each record marks its row and finds its place. Each column then stores and gathers its values.
   const accesses = 2 * records + columns.length * (records + decodedValues);
   const copyingNs = reachingNs(values) * accesses;
-  return hopsNs + passesNs + batches * readingNs(values) + decodedValues * decodingNs(columns) + copyingNs;
+  const searchNs = columns.some(({ kind }) => kind === 'listed') ? NS.searchedByte * paddedBytes(values) : 0;
+  return hopsNs + passesNs + batches * (readingNs(values) + searchNs) + decodedValues * decodingNs(columns) + copyingNs;
 };
 
 export const lookupsNs = (lookups: readonly Lookup[], size: RunSize, decodingNs: DecodingNs): number =>

@@ -33,7 +33,7 @@ export const canReadLinksDirectly = (program: Program, { footers, columns: types
 const rowNumbers: Conversion = ({ count, pairs }, into) => {
   for (let i = 0; i < count; i++) {
     const lower = pairs[2 * i]!;
-    into[i] = lower & -Number((pairs[2 * i + 1]! | (lower >>> 31)) === 0);
+    into[i] = Math.imul(lower, Number((pairs[2 * i + 1]! | (lower >>> 31)) === 0));
   }
 };
 
@@ -44,7 +44,7 @@ const chooseUsed = (rows: Int32Array, marks: Buffer, chosen: Int32Array, places:
     const isUsed = Number(marks[rows[i]!] === USED);
     // The next row overwrites an unused one.
     chosen[count] = i;
-    places[rows[i]!] = (first + count) & -isUsed;
+    places[rows[i]!] = Math.imul(first + count, isUsed);
     count += isUsed;
   }
   return count;

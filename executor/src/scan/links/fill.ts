@@ -7,7 +7,7 @@
  *
  * A value follows from its row alone, so it does not matter who else links to it. No condition of
  * a plan changes which rows are in use, and the arrays' sizes follow from the numbers of rows.
- * The loops over records don't branch on values: `x & -flag` is x if the flag is 1, and else 0.
+ * The loops over records don't branch on values: they multiply by flags of 0 or 1.
  *
  * A linked column comes from another table through foreign keys, such as a purchase's product
  * category. Each further foreign key on the way is a hop. Row number 0 means that there is no row.
@@ -19,7 +19,7 @@ import { lookupsOf, type Lookup, type SizedFile } from './lookups.ts';
 import { UNUSED, USED, type LinkReader } from './reader.ts';
 
 /** Returns `row`, or 0 if it lies beyond the table, so that no row number can fail a Task. */
-const within = (row: number, rows: number): number => row & -Number(row >>> 0 < rows);
+const within = (row: number, rows: number): number => Math.imul(row, Number(row >>> 0 < rows));
 
 /** The batch's records from `first` up to, but without, `end`. */
 interface Span {
@@ -49,7 +49,7 @@ const clearOthers = ({ column: { table }, known }: BatchColumn, groups: Int32Arr
  * column has 64-bit integers, whose lower halves lie at the even indices.
  */
 const readStarts = ({ numbers, known }: BatchColumn, rows: Int32Array): void => {
-  for (let i = 0; i < rows.length; i++) rows[i] = numbers[2 * i]! & -known[i]!;
+  for (let i = 0; i < rows.length; i++) rows[i] = Math.imul(numbers[2 * i]!, known[i]!);
 };
 
 /** Replaces each row number by its entry in `next`. */
@@ -66,8 +66,7 @@ const markUsed = (rows: Int32Array, marks: Uint8Array): void => {
  * column as a place in the list `['1']`, counted from 1, so the value and its place are equal.
  */
 const writeFound = (rows: Int32Array, { numbers, known }: BatchColumn): void => {
-  // The sign bit of the negated row number is 1 for every row above 0.
-  for (let i = 0; i < rows.length; i++) numbers[i] = -rows[i]! >>> 31;
+  for (let i = 0; i < rows.length; i++) numbers[i] = Number(rows[i]! > 0);
   known.set(numbers);
 };
 
