@@ -4,7 +4,7 @@
  */
 import { statSync } from 'node:fs';
 import type { Plan } from '@scs/protocol/plan';
-import type { PlanInputs, PlanResult } from './execution-context.ts';
+import type { Job, PlanInputs, PlanResult } from './execution-context.ts';
 import { failed, type ExecutorOutcome } from './fault.ts';
 import { jobOf } from './jobs.ts';
 import {
@@ -63,6 +63,15 @@ interface Pace {
   readonly onOverrun?: OnOverrun | undefined;
 }
 
+const reportJobs = new WeakMap<Plan, Job>();
+
+/** Compiles a report once for all ranges of its task. Its job keeps nothing of a run. */
+const jobForAllRanges = (plan: Plan): Job => {
+  const job = reportJobs.get(plan) ?? jobOf(plan);
+  if (plan.kind === 'report') reportJobs.set(plan, job);
+  return job;
+};
+
 const paddingExceedsTimeout = (publicMs: number, timeoutMs: number): ExecutorOutcome<never> =>
   failed(
     'ExecutorTimeout',
@@ -106,7 +115,7 @@ export const runPlan = async (
       return expired ? timedOut() : unpadded;
     }
 
-    const prepared = await prepare(given, jobOf);
+    const prepared = await prepare(given, jobForAllRanges);
     if (!prepared.ok) return prepared;
     using ready = prepared.value;
     using hold = await beginHold(ready, pace.machine, pace.onOverrun);

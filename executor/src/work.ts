@@ -7,7 +7,7 @@ import { status } from '@grpc/grpc-js';
 import type { Enclave, GrpcClient, Work } from '@scs/proto';
 import { unlessMalformed } from '@scs/protocol/core';
 import { backoffMs, logIfSlow, type Logger } from '@scs/runtime';
-import { decodePlan } from '@scs/protocol/plan';
+import { decodePlan, type Plan } from '@scs/protocol/plan';
 import { failed, type ExecutorFault, type ExecutorOutcome } from './fault.ts';
 import { realTimer, type Timer } from './locked-database.ts';
 import type { OnOverrun } from './release-time.ts';
@@ -37,13 +37,26 @@ const MAX_MEMORY_BYTES = 64 * 1024 ** 3;
 const statusOf = (error: unknown): unknown =>
   typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined;
 
+/** Returns undefined for a malformed plan. */
+type ReadPlan = (work: Work) => Plan | undefined;
+
+/** Gives the same object for the same bytes, so that a task's ranges share one compiled plan. */
+const planReader = (): ReadPlan => {
+  let last: { readonly bytes: Uint8Array; readonly plan: Plan | undefined } | undefined;
+  return ({ plan: bytes }) => {
+    if (!last || Buffer.compare(last.bytes, bytes) !== 0)
+      last = { bytes, plan: unlessMalformed(() => decodePlan(bytes)) };
+    return last.plan;
+  };
+};
+
 const evaluate = async (
   work: Work,
+  plan: Plan | undefined,
   { plans }: ExecutorPorts,
   timer: Timer,
   onOverrun: OnOverrun,
 ): Promise<ExecutorOutcome<PlanResult>> => {
-  const plan = unlessMalformed(() => decodePlan(work.plan));
   if (!plan) return failed('PlanUnfit', 'The plan is not in its one canonical form.');
   const memoryBytes = Number(work.memoryLimitBytes);
   if (!(memoryBytes > 0 && memoryBytes <= MAX_MEMORY_BYTES) || work.timeoutMs === 0)
@@ -103,11 +116,12 @@ const handIn = (
 };
 
 /** Runs one round. Returns undefined if another is needed. gRPC errors propagate. */
-const runRound = async (ports: ExecutorPorts): Promise<ExecutorEnding | undefined> => {
+const runRound = async (ports: ExecutorPorts, readPlan: ReadPlan): Promise<ExecutorEnding | undefined> => {
   void ports.plans.prepare();
   const work = await ports.enclave.getWork({ readsLaterSegments: true }, LONG_TIMEOUT);
   ports.log.info({ task: work.task }, 'work received');
 
+  const plan = readPlan(work);
   const watch = watchForWithdrawal(work, ports);
   const begun = performance.now();
   let overran = false;
@@ -116,7 +130,7 @@ const runRound = async (ports: ExecutorPorts): Promise<ExecutorEnding | undefine
     overran = true;
     if (cause === 'work') overrunReport = reportOverrun(work, ports);
   };
-  const outcome = await evaluate(work, ports, watch.timer, onOverrun).finally(watch.stop);
+  const outcome = await evaluate(work, plan, ports, watch.timer, onOverrun).finally(watch.stop);
   await overrunReport;
   logIfSlow(ports.log, 'query', performance.now() - begun);
   if (watch.isWithdrawn()) {
@@ -134,10 +148,11 @@ const runRound = async (ports: ExecutorPorts): Promise<ExecutorEnding | undefine
 
 /** Works until the sidecar needs nothing more. A restarted sidecar offers the work again. */
 export const workUntilReleased = async (ports: ExecutorPorts): Promise<ExecutorEnding> => {
+  const readPlan = planReader();
   let failures = 0;
   while (!ports.stopped()) {
     try {
-      const ending = await runRound(ports);
+      const ending = await runRound(ports, readPlan);
       if (ending) return ending;
       failures = 0;
     } catch (error) {

@@ -122,8 +122,14 @@ export const wrapCompiling = (wrapper: Compiling): void => {
   compiling = wrapper;
 };
 
-export const compileModule = (code: Uint8Array, records: number): object =>
-  compiling(() => new WebAssembly.Module(code), records);
+/** A module is only code. Each batch has an instance of its own. */
+const modules = new WeakMap<Uint8Array, object>();
+
+export const compileModule = (code: Uint8Array, records: number): object => {
+  const module = modules.get(code) ?? compiling(() => new WebAssembly.Module(code), records);
+  modules.set(code, module);
+  return module;
+};
 
 export class Batch {
   readonly memory: ArrayBuffer;

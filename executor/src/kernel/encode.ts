@@ -21,7 +21,7 @@ export interface Finished {
 
 const TYPE = { i32: 0x7f, i64: 0x7e, f64: 0x7c, none: 0x40, function: 0x60 };
 const OP = { block: 0x02, loop: 0x03, end: 0x0b, br: 0x0c, brIf: 0x0d, localGet: 0x20, localSet: 0x21 };
-const I64 = { const: 0x42, geUnsigned: 0x5a, add: 0x7c, fromI32: 0xad, toF64: 0xb9 };
+const I64 = { const: 0x42, geUnsigned: 0x5a, add: 0x7c, multiply: 0x7e, fromI32: 0xad, toF64: 0xb9 };
 const MAGIC_AND_VERSION = '\0asm\x01\0\0\0';
 const SECTION = { type: 1, import: 2, function: 3, export: 7, code: 10 };
 /** The kinds of imports and exports. */
@@ -101,7 +101,7 @@ export const checkLocals = (routine: Routine): void => {
     throw new PlanError('TooLarge', 'a statement needs too many values at once');
 };
 
-/** Collects the instructions of one function. Each block adds its steps to `stepCounter`. */
+/** Collects the instructions of one function. Each block's steps are added to `stepCounter`. */
 class BodyWriter {
   readonly code: number[] = [];
   readonly #locals: Locals;
@@ -126,10 +126,15 @@ class BodyWriter {
     this.emit(OP.localSet, ...unsigned(this.#locals.indexOf(register)));
   }
 
-  block(block: Block): void {
+  /** Counts all turns of a block at once, because a counter would take a register in each turn. */
+  countSteps(block: Block, turns: Operand): void {
     this.emit(OP.localGet, this.#stepCounter);
     this.push(BigInt(ownSteps(block)));
-    this.emit(I64.add, OP.localSet, this.#stepCounter);
+    this.push(turns);
+    this.emit(I64.multiply, I64.add, OP.localSet, this.#stepCounter);
+  }
+
+  block(block: Block): void {
     for (const line of block) {
       if ('body' in line) this.#loop(line);
       else this.#assignment(line);
@@ -138,6 +143,7 @@ class BodyWriter {
 
   /** Writes `for (index = 0; index < count; index++) body`. */
   #loop({ index, count, body }: Loop): void {
+    this.countSteps(body, count);
     this.push(0n);
     this.popInto(index);
     this.emit(OP.block, TYPE.none, OP.loop, TYPE.none);
@@ -178,6 +184,7 @@ const bodyOf = (finished: Finished): Code => {
     if (!results) writer.emit(I64.fromI32);
     writer.popInto(parameter);
   }
+  writer.countSteps(routine.block, 1n);
   writer.block(routine.block);
   if (results) {
     for (const result of results) writer.push(result);

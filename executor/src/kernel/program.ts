@@ -60,6 +60,8 @@ export class Program implements Layout, Linker {
   /** The routines that sort by `sortedBy`. They are built on demand, and again after `add`. */
   #sorts: readonly PersonRoutine[] | undefined;
   #regionBytes = 0;
+  /** It is encoded on demand, and again after `add` or `region`. */
+  #code: Uint8Array | undefined;
 
   constructor(tables: readonly string[]) {
     this.tables = tables;
@@ -86,7 +88,8 @@ export class Program implements Layout, Linker {
   }
 
   get code(): Uint8Array {
-    return encodeModule([...this.#subroutines, ...this.#routines]);
+    this.#code ??= encodeModule([...this.#subroutines, ...this.#routines]);
+    return this.#code;
   }
 
   /** The routines in the order in which they run. */
@@ -103,6 +106,7 @@ export class Program implements Layout, Linker {
     });
     this.#added.push(built);
     this.#sorts = undefined;
+    this.#code = undefined;
   }
 
   #compile(build: BuildRoutine): PersonRoutine {
@@ -116,6 +120,7 @@ export class Program implements Layout, Linker {
   region(words: number): Region {
     const region = new Region(this.#regionBytes, Math.max(1, words));
     this.#regionBytes += 8 * region.length;
+    this.#code = undefined;
     return region;
   }
 

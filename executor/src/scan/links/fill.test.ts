@@ -6,6 +6,7 @@ import { jobOf } from '../../jobs.ts';
 import { StartedDatabase } from '../../locked-database.ts';
 import { prepare } from '../../prepare.ts';
 import { beginHold } from '../../release-time.ts';
+import { runPlan } from '../../run-plan.ts';
 import { bytesOf, SLICE_MEMORY_BYTES } from '../capacity.ts';
 import { inputPaths } from '../files.ts';
 import { joinedSegment, LINKED_PLANS, numberedRange } from '../../testing/linked-range.ts';
@@ -63,12 +64,20 @@ test.each(Object.entries(LINKED_PLANS))(
 test.each([
   ['a match', false],
   ['a number', false],
+  ['a listed text', false],
   ['a pattern', true],
 ] as const)('%s opens DuckDB only if it must', async (name, isOpened) => {
   using open = vi.spyOn(database, 'open');
   using stream = vi.spyOn(database, 'stream');
   await ran(LINKED_PLANS[name], numbered);
   expect([open, stream].map(({ mock }) => mock.calls.length > 0)).toEqual([isOpened, isOpened]);
+});
+
+test('A2: ranges that share a compiled plan share no sums', async () => {
+  const plan = LINKED_PLANS['a number'];
+  const pace = { machine: { now: () => 0, slowness: () => Promise.resolve(0.01) } };
+  for (const files of [numbered, ofOneItem, forDuckDb, numbered])
+    expect(await runPlan(plan, files, LIMITS, undefined, undefined, pace)).toEqual((await ran(plan, files)).outcome);
 });
 
 test('a missing file is found before any record is read', async () => {
