@@ -166,7 +166,9 @@ const skippedWaitMs = async (tasks: readonly OpenedTask[], machine: Machine): Pr
     }
     return () => undefined;
   };
-  for (const { plan, sums, ranges } of tasks) {
+  for (const { plan: given, sums, ranges } of tasks) {
+    // The executor compiles each plan object once, and each Task of a slice brings a new one.
+    const plan = { ...given };
     const parts: (readonly bigint[])[] = [];
     for (const inputs of ranges) {
       const outcome = await runPlan(plan, inputs, LIMITS, timer, undefined, { machine });
@@ -185,10 +187,16 @@ export interface SliceTimes {
   readonly executor: number;
 }
 
+/** Probes the machine as a slice does, since that is work too, but pads for the reference machine. */
+const slowness: Machine['slowness'] = (...args) => thisMachine.slowness(...args).then(() => 1);
+
 /** The clock stands still, so the executor asks to wait for all of its padding. */
 export const runSlices = async (tasks: readonly OpenedTask[]): Promise<SliceTimes> => {
-  const running = skippedWaitMs(tasks, { now: () => 0, slowness: () => Promise.resolve(1) });
-  return { executor: await cpuMs(() => running), padding: await running };
+  let padding = 0;
+  const executor = await cpuMs(async () => {
+    padding = await skippedWaitMs(tasks, { now: () => 0, slowness });
+  });
+  return { executor, padding };
 };
 
 /** The elapsed time until this machine's executor has released all answers. */

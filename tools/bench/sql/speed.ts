@@ -1,14 +1,13 @@
 /** The CPU time of each SQL recipe in the executor, beside bare DuckDB. */
 import { join } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { DuckDBInstance } from '@duckdb/node-api';
 import { prepare } from '@scs/client/internal/sql/asking/prepare.ts';
 import { requestFor } from '@scs/client/internal/sql/asking/tasks.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
-import { StartedDatabase } from '@scs/executor/internal/locked-database.ts';
-import { EXECUTOR_V8_FLAGS } from '@scs/executor/internal/machine.ts';
+import type { Timer } from '@scs/executor/internal/locked-database.ts';
+import { EXECUTOR_V8_FLAGS, thisMachine } from '@scs/executor/internal/machine.ts';
 import { freeRunMemory } from '@scs/executor/internal/run-memory.ts';
 import { runPlan, type PlanInputs } from '@scs/executor/internal/run-plan.ts';
 import { resolvedPlan } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
@@ -88,22 +87,26 @@ export const timed = async (work: () => Promise<unknown>): Promise<number> => {
   return processorMs() - start;
 };
 
+/** Ends the timing padding at once, and never reaches the timeout. */
+const withoutWaits: Timer = (ms, fire) => {
+  if (ms < SLICE.timeoutMs) fire();
+  return () => undefined;
+};
+
 /**
- * Returns the plan's CPU time over all ranges. An executor starts a database ahead of each range,
- * and closes it after the answer.
+ * Returns the plan's CPU time over all ranges, in fresh memory. As in a slice, each range probes
+ * the machine's speed, and starts and closes a database if it needs one.
  */
-export const inExecutor = async (plan: Plan, ranges: readonly PlanInputs[]): Promise<number> => {
+export const inExecutor = async (given: Plan, ranges: readonly PlanInputs[]): Promise<number> => {
+  // The executor compiles each plan object once, and each Task of a slice brings a new one.
+  const plan = { ...given };
   await freeRunMemory();
-  let ms = 0;
-  for (const files of ranges) {
-    const started = Promise.resolve(await StartedDatabase.start());
-    ms += await timed(async () => {
-      const outcome = await runPlan(plan, files, SLICE, undefined, started);
+  return timed(async () => {
+    for (const files of ranges) {
+      const outcome = await runPlan(plan, files, SLICE, withoutWaits, undefined, { machine: thisMachine });
       if (!outcome.ok) throw new Error(outcome.fault.message);
-    });
-    await setImmediate();
-  }
-  return ms;
+    }
+  });
 };
 
 /** Cuts the purchases into ranges of subjects, as a Vault does. */

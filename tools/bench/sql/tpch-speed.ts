@@ -177,7 +177,8 @@ export const tpchSpeed = async ({ scale, runs, questions, hasPeers }: Size): Pro
   if (lastRelease) progress(`The same with ${LAST_RELEASE.name}`);
   const before = lastRelease && (await contenderOf(lastRelease, texts, csvFolder, path));
 
-  setFlagsFromString(EXECUTOR_V8_FLAGS);
+  // V8 would keep a query's machine code from one run to the next, which a slice's new plan can't use.
+  setFlagsFromString(`${EXECUTOR_V8_FLAGS} --no-wasm-native-module-cache`);
   await duckdb.run('SET threads = 1');
   const timings: Timing[] = [];
   const peerRows: string[][] = [];
@@ -197,6 +198,7 @@ export const tpchSpeed = async ({ scale, runs, questions, hasPeers }: Size): Pro
     name: 'tpch-speed',
     work: [
       `One Vault has a third of TPC-H's customers at scale ${scale}, with ${Number(lines).toLocaleString('en')} lines and the columns that the queries name. CPU times are ${runs === 1 ? 'one run' : `the median of ${runs} runs`} on one thread, and a wait is one run.`,
+      "The work includes compiling each Task and probing the machine's speed. It leaves out clearing the memory after a Task.",
     ],
     tables: [besideDuckDb(timings), besideLastRelease(timings), ...(peerRows.length > 0 ? [peerTable] : [])],
   };

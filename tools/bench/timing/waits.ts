@@ -34,7 +34,7 @@ const waitsOf = async (runner: PlanRunner, plan: Plan, files: PlanInputs): Promi
   await runner.prepare();
   return {
     workMs: await elapsed(() => runPlan(plan, files, SLICE, undefined, () => Promise.resolve(started))),
-    heldMs: await elapsed(() => runner.run(plan, files, SLICE)),
+    heldMs: await elapsed(() => runner.run({ ...plan }, files, SLICE)),
   };
 };
 
