@@ -30,7 +30,7 @@ const PROBE = {
 /** The probe's time on the reference machine. */
 const PROBE_MS = 3;
 /** The fastest run counts, so that a moment's load makes no task wait. */
-const PROBES = 2;
+const PROBES = 3;
 /**
  * Other load stretches the probe's elapsed time, which counts up to this multiple of its CPU time.
  * Under heavier load, a plan may overrun its padded time.
