@@ -35,10 +35,13 @@ export const freeRunMemory = async (): Promise<void> => {
 
 /** Call it after each task, so that the next one finds none of its records in its memory. */
 export const clearRunMemory = async (): Promise<void> => {
-  if (!spare || uncollectedBytes > 0 || spare.buffer.byteLength > MAX_WIPED_BYTES) return freeRunMemory();
-  new Uint8Array(spare.buffer).fill(0);
   clearTimeout(idleTimer);
-  idleTimer = setTimeout(() => void freeRunMemory(), IDLE_MS).unref();
+  if (spare && uncollectedBytes === 0 && spare.buffer.byteLength <= MAX_WIPED_BYTES) {
+    new Uint8Array(spare.buffer).fill(0);
+    idleTimer = setTimeout(() => void freeRunMemory(), IDLE_MS).unref();
+  } else {
+    await freeRunMemory();
+  }
 };
 
 /** Memory of at least `bytes`, for a run that allocates `otherBytes` beside it. */
