@@ -92,7 +92,7 @@ const ask = async ({ tasks, secrets, runs }: Watches, task: TaskObject): Promise
   const startMs = Date.now();
   await tasks.create(task);
   const ended = tasks.until(name, hasEnded).then(({ status }) => {
-    if (status?.reason !== 'Answered') throw new Error(`task/${name}: ${status?.reason}: ${status?.message}`);
+    if (!status?.reason?.startsWith('Answered')) throw new Error(`task/${name}: ${status?.reason}: ${status?.message}`);
   });
   const [endMs] = await Promise.all([secrets.until(`${name}-result`, () => true).then(() => Date.now()), ended]);
   return { name, fromApplyMs: endMs - startMs, fromResultMs: endMs - runs.get(name)!.lastResultMs! };
