@@ -28,6 +28,13 @@ test.each([
   expect(new Uint8Array(next.buffer).includes(7)).toBe(false);
 });
 
+test('a larger run gets the same memory, enlarged', async () => {
+  const used = await afterTask(MIB, 0);
+  const next = await takeMemory(2 * MIB + 1, 0);
+  expect(next === used).toBe(true);
+  expect(next.buffer.byteLength).toBeGreaterThan(2 * MIB);
+});
+
 test('an idle process gives its memory back, but not while a run has begun', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   const used = await afterTask(MIB, 0);

@@ -9,7 +9,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { newMemory, type Memory } from './kernel/batch.ts';
+import { growMemory, newMemory, type Memory } from './kernel/batch.ts';
 import { SLICE_MEMORY_BYTES } from './scan/capacity.ts';
 
 /** The memory of the last run, which the next may reuse. */
@@ -49,14 +49,15 @@ export const takeMemory = async (bytes: number, otherBytes: number): Promise<Mem
   // A collection within the padded time could make the run late.
   clearTimeout(idleTimer);
   const spareBytes = spare?.buffer.byteLength ?? 0;
-  const spareFits = spareBytes >= bytes && spareBytes + otherBytes <= SLICE_MEMORY_BYTES;
+  const spareFits = spareBytes < bytes || spareBytes + otherBytes <= SLICE_MEMORY_BYTES;
   const reused = spareFits ? spare : undefined;
   spare = undefined;
-  const newBytes = reused ? 0 : bytes;
+  const newBytes = reused ? Math.max(0, bytes - spareBytes) : bytes;
   const peakBytes = uncollectedBytes + spareBytes + newBytes + otherBytes;
   if (peakBytes > SLICE_MEMORY_BYTES) await freeRunMemory();
   else if (!reused) uncollectedBytes += spareBytes;
   uncollectedBytes += otherBytes;
+  if (reused) growMemory(reused, bytes);
   return reused ?? newMemory(bytes);
 };
 

@@ -32,11 +32,12 @@ export interface BatchColumn {
 
 export interface Memory {
   readonly buffer: ArrayBuffer;
+  grow(pages: number): void;
 }
 /** Runs for one person of the batch, and returns the steps that it took. */
 type CompiledRoutine = (person: number) => number;
 declare const WebAssembly: {
-  readonly Memory: new (pages: { initial: number; maximum: number }) => Memory;
+  readonly Memory: new (pages: { initial: number }) => Memory;
   readonly Module: new (code: Uint8Array) => object;
   readonly Instance: new (module: object, imports: object) => { readonly exports: Record<string, CompiledRoutine> };
 };
@@ -44,9 +45,12 @@ declare const WebAssembly: {
 const PAGE_BYTES = 65_536;
 const INT32_BYTES = 4;
 
-export const newMemory = (bytes: number): Memory => {
-  const pages = Math.ceil(bytes / PAGE_BYTES);
-  return new WebAssembly.Memory({ initial: pages, maximum: pages });
+export const newMemory = (bytes: number): Memory => new WebAssembly.Memory({ initial: Math.ceil(bytes / PAGE_BYTES) });
+
+/** Enlarges a memory that no batch uses to `bytes` at least. Its pages stay where they are. */
+export const growMemory = (memory: Memory, bytes: number): void => {
+  const missingBytes = bytes - memory.buffer.byteLength;
+  if (missingBytes > 0) memory.grow(Math.ceil(missingBytes / PAGE_BYTES));
 };
 
 /** The address of each array in a batch's memory, aligned to 8 bytes, and the total size. */
