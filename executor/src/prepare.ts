@@ -82,9 +82,12 @@ const roomFor = (
   return undefined;
 };
 
-const tryCompile = <Result>(plan: Plan, compile: (plan: Plan) => Job<Result>): ExecutorOutcome<Job<Result>> => {
+/** With `hasLinkedFiles`, the job's program will get lookups, and can't serve a range without such files. */
+type Compile<Result> = (plan: Plan, hasLinkedFiles: boolean) => Job<Result>;
+
+const tryCompile = <Result>(compile: () => Job<Result>): ExecutorOutcome<Job<Result>> => {
   try {
-    return done(compile(plan));
+    return done(compile());
   } catch (thrown) {
     if (thrown instanceof PlanError) return failed('PlanUnfit', `The plan is too large: ${thrown.message}.`);
     throw thrown;
@@ -124,7 +127,7 @@ const readRecords = async <Result>(
  */
 export const prepare = async <Result>(
   given: Given,
-  compile: (plan: Plan) => Job<Result>,
+  compile: Compile<Result>,
 ): Promise<ExecutorOutcome<Prepared<Result>>> => {
   const { database, plan, files } = given;
   // Read the columns' types.
@@ -141,7 +144,7 @@ export const prepare = async <Result>(
   // Check the plan against the columns, and compile it.
   const fault = planColumnsFault(plan, columns) ?? programFault(execution);
   if (fault) return fault;
-  const compiled = tryCompile(plan, compile);
+  const compiled = tryCompile(() => compile(plan, links !== undefined));
   if (!compiled.ok) return compiled;
   const job = compiled.value;
   if (links) addLookups(job.program, plan, links.sizes);
@@ -161,10 +164,7 @@ export const prepare = async <Result>(
 };
 
 /** Runs a job without timing padding, so its duration reveals something about the records. */
-export const runJob = async <Result>(
-  given: Given,
-  compile: (plan: Plan) => Job<Result>,
-): Promise<ExecutorOutcome<Result>> => {
+export const runJob = async <Result>(given: Given, compile: Compile<Result>): Promise<ExecutorOutcome<Result>> => {
   const prepared = await prepare(given, compile);
   if (!prepared.ok) return prepared;
   using ready = prepared.value;

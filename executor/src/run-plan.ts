@@ -63,12 +63,13 @@ interface Pace {
   readonly onOverrun?: OnOverrun | undefined;
 }
 
-const reportJobs = new WeakMap<Plan, Job>();
+const reportJobs = { linked: new WeakMap<Plan, Job>(), unlinked: new WeakMap<Plan, Job>() };
 
 /** Compiles a report once for all ranges of its task. Its job keeps nothing of a run. */
-const jobForAllRanges = (plan: Plan): Job => {
-  const job = reportJobs.get(plan) ?? jobOf(plan);
-  if (plan.kind === 'report') reportJobs.set(plan, job);
+const jobForAllRanges = (plan: Plan, hasLinkedFiles: boolean): Job => {
+  const jobs = hasLinkedFiles ? reportJobs.linked : reportJobs.unlinked;
+  const job = jobs.get(plan) ?? jobOf(plan);
+  if (plan.kind === 'report') jobs.set(plan, job);
   return job;
 };
 

@@ -67,7 +67,6 @@ export class DirectReader implements RangeReader {
     );
     this.#eligible = new Eligible(footers.eligible, buffers);
     if (types.has(TABLE_COLUMN)) this.#tables = new TextIndex(program.tables);
-    else buffers.tables.fill(1);
   }
 
   async count(): Promise<Int32Array> {
@@ -119,6 +118,8 @@ export class DirectReader implements RangeReader {
           continue;
         }
         if (this.#tables) this.#findAll(group, TABLE_COLUMN, this.#tables, tables);
+        // The reader of linked files overwrites this buffer after each batch.
+        else tables.fill(1, 0, group.rows);
         for (const table of this.#sourcesByTable.keys()) {
           const rows = this.#wantedRows(group, table);
           if (rows.length > 0) visit(rows, table, group);

@@ -13,8 +13,8 @@ import { joinedSegment, LINKED_PLANS, numberedRange } from '../../testing/linked
 import { temporaryFolder, writeQuery } from '../../testing/parquet.ts';
 
 const LIMITS = { memoryBytes: SLICE_MEMORY_BYTES, threads: 1, timeoutMs: 60_000 };
-/** Some lines have no item, and some have a number outside the table. */
-const RANGE = { records: 8000, items: 3000, item: 'if(i % 11 = 0, NULL, (hash(i) % 3200)::BIGINT - 100)', prefix: 0 };
+/** Some lines have no item, and some have a number outside the table. The items outnumber a batch's records. */
+const RANGE = { records: 8000, items: 7000, item: 'if(i % 11 = 0, NULL, (hash(i) % 7200)::BIGINT - 100)', prefix: 0 };
 
 const folders = new DisposableStack();
 afterAll(() => folders.dispose());
@@ -76,7 +76,7 @@ test.each([
 test('A2: ranges that share a compiled plan share no sums', async () => {
   const plan = LINKED_PLANS['a number'];
   const pace = { machine: { now: () => 0, slowness: () => Promise.resolve(0.01) } };
-  for (const files of [numbered, ofOneItem, forDuckDb, numbered])
+  for (const files of [numbered, ofOneItem, joined, forDuckDb, numbered])
     expect(await runPlan(plan, files, LIMITS, undefined, undefined, pace)).toEqual((await ran(plan, files)).outcome);
 });
 
