@@ -280,17 +280,18 @@ describe('tick', () => {
     expect(await answerTo(s.world, { type: 'tick' }, { ...s.sight, pending: [evidence] })).toBe('EvidencePending');
     expect(await answerTo(s.world, { type: 'tick' }, s.sight)).toBe('taken');
   });
-  /** Returns an honest master's verdict on a block that a peer builds from the same commands. */
-  const answerToBuilt = ({ world, sight }: Scenario, commands: Command[]): Promise<string> => {
+  /** Returns an honest master's verdict on a block that a peer builds from the same commands, when a tick is due. */
+  const answerToBuilt = (
+    { world, sight }: Scenario,
+    commands: Command[],
+    { staysDue = true } = {},
+  ): Promise<string> => {
+    const rules = rulesOf(genesis, world.genesisDigest);
+    expect(rules.next(world.state, world.time)).toContainEqual({ type: 'tick' });
     const base = { height: world.height + 1n, generation: 0n, parent: '', time: world.time, proposer: LIAR };
-    const block = buildBlock({
-      rules: rulesOf(genesis, world.genesisDigest),
-      state: world.state,
-      base,
-      commands,
-      refused: () => {},
-    })!;
-    expect(block.commands).toContainEqual({ type: 'tick' });
+    const block = buildBlock({ rules, state: world.state, base, commands, refused: () => {} })!;
+    if (staysDue) expect(block.commands).toContainEqual({ type: 'tick' });
+    else expect(block.commands).toEqual(commands);
     return answerTo(world, { type: 'tick' }, { ...sight, pending: commands }, { commands: block.commands });
   };
   test('T5: releases that wait when their deadline comes go before the tick, so the log goes on', async () => {
@@ -300,6 +301,7 @@ describe('tick', () => {
       await answerToBuilt(
         s,
         vaultNames.map((vault) => releaseCommand(s.world, record(s), vault, 100n)),
+        { staysDue: false },
       ),
     ).toBe('taken');
   });
@@ -314,7 +316,7 @@ describe('tick', () => {
     const finding = replayedCommand(s.world, { task: s.uid, vault, finding: 'ReplayMatches' });
     expect(await answerTo(s.world, { type: 'tick' }, { ...s.sight, pending: [finding] })).toBe('EvidencePending');
     expect(await answerTo(s.world, { type: 'tick' }, s.sight)).toBe('taken');
-    expect(await answerToBuilt(s, [finding])).toBe('taken');
+    expect(await answerToBuilt(s, [finding], { staysDue: false })).toBe('taken');
   });
   test('T5: a release that its Vault has overtaken in the same block holds up no tick', async () => {
     const s = scenario('ready');
