@@ -44,7 +44,7 @@ export const stepsOfYear = async (seed: number): Promise<Step[]> => {
 export const runPilot = async (firstDay: string, steps: readonly Step[]): Promise<void> => {
   const start = Date.parse(firstDay);
   await using pilot = await Pilot.found(start);
-  Object.assign(pilot.hospital('birch').spec.backup!, { enabled: false });
+  Object.assign(pilot.hospital('birch').spec, { backup: { enabled: false } });
   for (const name of ['alder', 'birch']) await pilot.open(pilot.hospital(name));
   for (const { day, event, site: choice } of steps) {
     pilot.advance(Math.max(0, start + day * DAY_MS - Date.now()));
