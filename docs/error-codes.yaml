@@ -529,7 +529,7 @@ topics:
 
   - topic: What a Vault answers
     about: |-
-      These codes stand inside [VaultRefused](#vaultrefused). A Vault never says who lacks consent: such
+      These codes stand inside [VaultRefused](#vaultrefused). A Vault never says who lacks consent or budget: such
       subjects are left out silently.
     codes:
       PolicyUnknown:

@@ -630,7 +630,7 @@ B3:
 B4:
   says: >-
     Every subject whose records could have changed a result pays for it, whether they matched or
-    not. Subjects without consent are left out silently, and refusals, quotes and dry runs
+    not. Subjects without consent or budget are left out silently, and refusals, quotes and dry runs
     follow from public figures alone. One submitter's side may use only its share of a Vault's budget,
     until that budget returns. The executor holds each answer until a time that follows from the
     plan's counted steps, from padded sizes and from the machine's speed. No value changes those steps

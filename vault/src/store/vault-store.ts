@@ -118,7 +118,11 @@ export class VaultStore {
   readonly #writer: Writer;
   readonly #decisions: Decisions;
   readonly #volume: StoreVolume;
-  readonly #changingCohort = new Mutex();
+  /**
+   * Reservations that must read the whole ledger take turns here, because each new reservation
+   * makes such a read outdated.
+   */
+  readonly #readingLedger = new Mutex();
   readonly #schema: RecordSchema;
   readonly now = (): number => (this.#options.now ?? Date.now)();
   /** A restore had left accounts without their names when the store opened. */
@@ -520,7 +524,10 @@ export class VaultStore {
     return this.#volume.makeRoom();
   }
 
-  /** Runs a batched step. A step that calls `takeCohortTurn` holds `#changingCohort` through all its retries. */
+  /**
+   * Runs a batched step. A step that calls `takeLedgerTurn` holds `#readingLedger` through all its
+   * retries.
+   */
   async #runStep<T>(name: string, work: (step: TaskStepContext) => Promise<T>): Promise<T> {
     const ended = Promise.withResolvers<void>();
     let turn: Promise<void> | undefined;
@@ -528,7 +535,7 @@ export class VaultStore {
       vault: this.vault,
       snapshots: this.#snapshots,
       prepared: {},
-      takeCohortTurn: () => (turn ??= this.#changingCohort.holdUntil(ended.promise)),
+      takeLedgerTurn: () => (turn ??= this.#readingLedger.holdUntil(ended.promise)),
       wordsPerStep: this.#options.wordsPerStep ?? WORDS_PER_STEP,
       now: this.now,
     };

@@ -13,6 +13,7 @@ import { EMPTY_JOURNAL_HEAD } from '../journal/chain.ts';
 import { journalHead } from './journaling/table.ts';
 import { odometers } from './budget/odometers.ts';
 import { latestSteps } from './budget/cohorts.ts';
+import { highestCharges, lastReservations } from './budget/ledger.ts';
 import { BloomFilter } from './database/bloom-filter.ts';
 import { QuotaUses } from './budget/quota-uses.ts';
 import { sourcesOfReadSet } from './snapshots/read-set.ts';
@@ -43,6 +44,8 @@ export class WriterCache {
   head = EMPTY_JOURNAL_HEAD;
   #consentsAt = 0n;
   #versions: ReadonlyMap<string, bigint> = new Map();
+  #highestCharges = new Map<string, bigint>();
+  #lastReservations = new Map<string, bigint>();
   readonly uses: QuotaUses;
   readonly sets: SubjectSets;
   /** The operator has declared the journal lost, which leaves no budget to spend (B8). */
@@ -71,6 +74,8 @@ export class WriterCache {
     const sets = new SubjectSets(await latestSteps(sql));
     const cache = new WriterCache(sets, await QuotaUses.read(sql), await isJournalLost(sql));
     await cache.catchUp(sql);
+    cache.#highestCharges = await highestCharges(sql);
+    cache.#lastReservations = await lastReservations(sql);
     cache.#odometers = await odometers(sql);
     for (const row of await sql.rows('SELECT * FROM reservations WHERE NOT ended ORDER BY id'))
       cache.#add(reservationOf(row));
@@ -144,6 +149,13 @@ export class WriterCache {
   noteConsent(): void {
     this.#consentsAt = this.head.sequence;
   }
+  /** No subject is charged more than this for the usage. It may come from a ledger, so it refuses nothing. */
+  highestCharge(usage: string): bigint {
+    return this.#highestCharges.get(usage) ?? 0n;
+  }
+  lastReservation(usage: string): bigint | undefined {
+    return this.#lastReservations.get(usage);
+  }
 
   /**
    * Checks whether every account that is not erased has its name. The check reads all consents, so
@@ -166,6 +178,7 @@ export class WriterCache {
     this.#add(reservation);
     this.uses.add({ ...reservation, time });
     this.#charge(reservation, reservation.ask);
+    this.#lastReservations.set(reservation.usage, reservation.id);
   }
   /** Replaces a reservation after its attempt, snapshot or consent receipt changed. */
   replace(reservation: Reservation): void {
@@ -227,5 +240,6 @@ export class WriterCache {
   }
   #charge(reservation: Reservation, by: bigint): void {
     this.#odometers.set(reservation.usage, this.odometer(reservation.usage) + by);
+    this.#highestCharges.set(reservation.usage, this.highestCharge(reservation.usage) + by);
   }
 }

@@ -33,8 +33,8 @@ export const storeCalls = {
     ),
   journalLength: async (store: VaultStore): Promise<bigint> => (await store.journal()).sequence,
   /**
-   * Returns the nonzero charges by account ID, which includes erased subjects, and the odometer
-   * that bounds them.
+   * Returns the nonzero charges by account ID, which includes erased subjects, and the bound
+   * that the writer assumes for them.
    */
   accounts: async (store: VaultStore) => {
     const rows = await store.database.read((sql) =>
@@ -42,7 +42,7 @@ export const storeCalls = {
     );
     return {
       rows: rows.map((r) => ({ id: Number(r['id']), reserved: r['reserved'] as bigint, spent: r['spent'] as bigint })),
-      highest: await store.inspectCache((cache) => cache.odometer('marketing')),
+      highest: await store.inspectCache((cache) => cache.highestCharge('marketing')),
     };
   },
 } as const;

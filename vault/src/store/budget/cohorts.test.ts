@@ -14,8 +14,7 @@ import {
   nextChange,
   totalsBySubjectSql,
 } from './cohorts.ts';
-import { LEDGER_OF_RANGE } from './ledger.ts';
-import { odometers } from './odometers.ts';
+import { chargedAbove, highestCharges, lastReservations, LEDGER_OF_RANGE } from './ledger.ts';
 import { replenish } from './replenish.ts';
 
 const databaseWith = sharedDatabase();
@@ -95,9 +94,10 @@ test.each([
   expect(await (await history()).texts(`FROM ${CHARGING_RESERVATIONS} ORDER BY 1`, { id })).toEqual(tasks),
 );
 
-test("a start finds each shared cohort's last step", async () => {
+test("a start finds each shared cohort's last step, and each usage's last task", async () => {
   const sql = await history();
   expect(await latestSteps(sql)).toEqual([{ cohort: 70n, step: 5n, usage: 'marketing', domain: 'shop.sale' }]);
+  expect(Object.fromEntries(await lastReservations(sql))).toEqual({ marketing: 5n, analytics: 2n });
 });
 
 test('K6: the amounts of tasks add up by subject', async () => {
@@ -123,17 +123,30 @@ test('B5: the ledger has each charge, and so has a range of it', async () => {
   expect(await table(sql, LEDGER_OF_RANGE, { from: 31n, below: 33n })).toEqual(ledger.slice(2, 4));
 });
 
-test("B2, B5: an earlier release's sums count once until their own usage is replenished, within the odometer", async () => {
+test.each([
+  ['marketing', 99n, [1, 31, 32]],
+  ['marketing', 100n, [1, 31]],
+  ['marketing', 111n, []],
+  ['analytics', 49n, [1]],
+])('B5: charged for %s above %i are %j', async (usage, most, ids) =>
+  expect([...(await chargedAbove(await history(), usage, most)).ids()]).toEqual(ids),
+);
+
+test('B5: no account is missed between two reads of a large ledger', async () => {
+  const sql = await databaseWith();
+  await sql.run("INSERT INTO accounts VALUES (4194304, '')");
+  await sql.run("INSERT INTO folded VALUES (4194303, 'marketing', 5), (4194304, 'marketing', 5)");
+  expect([...(await chargedAbove(sql, 'marketing', 4n)).ids()]).toEqual([4_194_303, 4_194_304]);
+});
+
+test("B2: an earlier release's sums count once, until their own usage is replenished", async () => {
   const sql = await history();
-  const highest = () => table(sql, '(SELECT usage, max(reserved + spent) FROM ledger GROUP BY usage)');
-  await sql.run("INSERT INTO folded VALUES (1, 'marketing', 1), (31, 'marketing', 1)");
+  const highest = async () => Object.fromEntries(await highestCharges(sql));
+  await sql.run("INSERT INTO folded VALUES (1, 'marketing', 3), (31, 'marketing', 5), (1, 'analytics', 7)");
   await sql.run('INSERT INTO folded_reservations VALUES (1)');
-  await replenish(sql, 'analytics', 1);
-  expect(await highest()).toEqual([['marketing', 111n]]);
-  expect(Object.fromEntries(await odometers(sql))).toEqual({ marketing: 111n });
+  expect(await highest()).toEqual({ marketing: 115n, analytics: 57n });
   await replenish(sql, 'marketing', 1);
-  expect(await highest()).toEqual([['marketing', 110n]]);
-  expect(Object.fromEntries(await odometers(sql))).toEqual({ marketing: 110n });
+  expect(await highest()).toEqual({ marketing: 110n, analytics: 57n });
 });
 
 test("B2: only a count above the usage's last one replenishes it", async () => {

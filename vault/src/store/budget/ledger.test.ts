@@ -92,11 +92,11 @@ const run = async (operations: readonly Operation[]): Promise<void> => {
     expect(now.has('cem')).toBe(false);
   }
   // The writer's cache must equal what a restart loads.
-  const odometer = () => store.inspectCache((cache) => cache.odometer('marketing'));
-  const inMind = await odometer();
+  const highest = () => store.inspectCache((cache) => cache.highestCharge('marketing'));
+  const inMind = await highest();
   await store.close();
   store = await openStore(folder);
-  expect(await odometer()).toBe(inMind);
+  expect(await highest()).toBe(inMind);
   await store.write('wiped', async (sql) => {
     for (const table of ['reservations', 'cohort_steps', 'cohort_changes']) await sql.run(`DELETE FROM ${table}`);
   });

@@ -36,7 +36,7 @@ const CURRENT: CurrentSnapshot = {
 const aStep = async (...statements: string[]) => {
   const { database } = await emptyStore();
   const sql = await database.write((writer) => Promise.resolve(writer));
-  await sql.run(['DELETE FROM erasures', ...statements].join('; '));
+  await sql.run(['DELETE FROM folded', 'DELETE FROM erasures', ...statements].join('; '));
   const prepared: TaskStepContext['prepared'] = {};
   const step = {
     sql,
@@ -52,7 +52,7 @@ const aStep = async (...statements: string[]) => {
       update: () => Promise.resolve(),
     },
     prepared,
-    takeCohortTurn: vi.fn<() => Promise<void>>(() => Promise.resolve()),
+    takeLedgerTurn: vi.fn<() => Promise<void>>(() => Promise.resolve()),
     wordsPerStep: 1,
     now: () => NOW,
   } satisfies TaskStepContext;
@@ -66,12 +66,28 @@ const aStep = async (...statements: string[]) => {
     }
   };
   const eligible = async (changes: Partial<TaskStepContext> = {}) => [
-    ...(await finish(() => eligibleFor({ ...step, ...changes }, ASKED, CURRENT))).ids(),
+    ...(await finish(() => eligibleFor({ ...step, ...changes }, ASKED, 100n, CURRENT))).ids(),
   ];
   return { step, finish, eligible };
 };
 
-describe('the subjects of a task', () => {
+describe('the subjects of a task of 10, under a limit of 100', () => {
+  test.each([
+    { spent: 90, ids: [1, 2, 3], ledgerReads: 0 },
+    { spent: 91, ids: [1, 3], ledgerReads: 1 },
+  ])('B5: are $ids if the first has spent 90 and the second $spent', async ({ spent, ids, ledgerReads }) => {
+    const { step, eligible } = await aStep(
+      `INSERT INTO folded VALUES (1, 'marketing', 90), (2, 'marketing', ${spent})`,
+    );
+    expect(await eligible()).toEqual(ids);
+    expect(step.takeLedgerTurn).toHaveBeenCalledTimes(ledgerReads);
+  });
+
+  test("B5: do not follow a reading of the ledger that is not of the usage's last task", async () => {
+    const { eligible } = await aStep("INSERT INTO folded VALUES (2, 'marketing', 91)");
+    expect(await eligible({ prepared: { overspent: { after: 7n, subjects: SubjectSet.of([]) } } })).toEqual([1, 3]);
+  });
+
   test('C4: lack those who were erased after the snapshot was cut', async () => {
     const { eligible } = await aStep('INSERT INTO erasures (id, sequence) VALUES (1, 5), (2, 6)');
     expect(await eligible()).toEqual([1, 3]);
@@ -114,7 +130,7 @@ test.each([
   { parts: [], turns: 0 },
   { parts: [[1, 2]], turns: 0 },
   { parts: [[1, 2], [40], [70]], turns: 1 },
-])('B5: a cohort gains $parts part by part, in $turns turns', async ({ parts, turns }) => {
+])("B5: a cohort gains $parts part by part, in $turns of the ledger's turns", async ({ parts, turns }) => {
   const { step, finish } = await aStep();
   const join = () => finish(() => joinCohort(step, ASKED, SubjectSet.of(parts.flat())));
   const first = await join();
@@ -124,7 +140,7 @@ test.each([
     [...unpackSubjectIds((entry as { joined: string }).joined)],
   ]);
   expect(entries).toEqual(parts.map((ids) => ['cohort', ids]));
-  expect(step.takeCohortTurn).toHaveBeenCalledTimes(turns);
+  expect(step.takeLedgerTurn).toHaveBeenCalledTimes(turns);
 });
 
 // Stored receipts hold these digests. They were computed with Python's hashlib.

@@ -11,6 +11,7 @@ import { fromHex, hex, taggedHash } from '@scs/protocol/core';
 import { SUBJECT_ID_LIMIT, SubjectSet } from '@scs/protocol/task';
 import { packSubjectIds } from '../../journal/subject-ids.ts';
 import { addDropped, addStep, cohortDomainOf, nextChange } from '../budget/cohorts.ts';
+import { chargedAbove, lastReservations } from '../budget/ledger.ts';
 import { updateAttempt, type Reservation } from '../budget/reservations.ts';
 import type { Sql } from '../database/database.ts';
 import { snapshotById, type DataSnapshot } from '../snapshots/segment-rows.ts';
@@ -27,7 +28,9 @@ export interface Prepared {
   versions?: readonly bigint[];
   /** The time of the first run. Consents that end one after another would otherwise repeat the step for ever. */
   time?: number;
-  /** The step has the cohorts' turn, so it may change a cohort in several runs. */
+  /** The subjects who cannot afford the task, as of the usage's reservation `after`. */
+  overspent?: { readonly after: bigint | undefined; readonly subjects: SubjectSet };
+  /** The step has the ledger's turn, so it may change a cohort in several runs. */
   changesInParts?: true;
 }
 /** The writer's transaction, together with the Vault's settings. */
@@ -36,8 +39,11 @@ export interface TaskStepContext extends WriterTransaction {
   readonly vault: string;
   readonly snapshots: Pick<Snapshots, 'current' | 'known' | 'update'>;
   readonly prepared: Prepared;
-  /** Resolves when no other step changes a cohort in parts. The turn lasts until the step ends. */
-  readonly takeCohortTurn: () => Promise<void>;
+  /**
+   * Resolves when no other step reads the whole ledger or changes a cohort in parts. The turn lasts
+   * until the step ends.
+   */
+  readonly takeLedgerTurn: () => Promise<void>;
   /** One step changes at most so many words of a cohort. */
   readonly wordsPerStep: number;
   /** Returns Unix time in milliseconds. */
@@ -72,15 +78,40 @@ export const storedSnapshot = async ({ sql, snapshots }: TaskStepContext, id: bi
 const selectSubjects = async (sql: Sql, ids: string, values: Readonly<Record<string, bigint>>): Promise<SubjectSet> =>
   SubjectSet.of(await sql.numbers(`SELECT id::UINTEGER FROM ${ids}`, values));
 
-/** Returns the subjects who have records and consent. The odometer has shown that each has the budget (B5). */
+/**
+ * Returns the subjects who cannot afford the task. The ledger is read only if the tasks of all
+ * domains together could have brought somebody that far, which depends on no subject (B4).
+ */
+const overspentSubjects = (
+  { cache, prepared, takeLedgerTurn }: TaskStepContext,
+  { usage, ask }: Asked,
+  limit: bigint,
+): SubjectSet => {
+  if (cache.highestCharge(usage) + ask <= limit) return NOBODY;
+  if (prepared.overspent && prepared.overspent.after === cache.lastReservation(usage))
+    return prepared.overspent.subjects;
+  throw new Unprepared(async (database) => {
+    await takeLedgerTurn();
+    prepared.overspent = await database.read(
+      async (sql) => ({
+        after: (await lastReservations(sql)).get(usage),
+        subjects: await chargedAbove(sql, usage, limit - ask),
+      }),
+      'ledger',
+    );
+  });
+};
+
+/** Returns the subjects who have records, consent and budget. The others are left out silently. */
 export const eligibleFor = async (
   step: TaskStepContext,
   asked: Asked,
+  limit: bigint,
   { subjects, basis }: CurrentSnapshot,
 ): Promise<SubjectSet> => {
   const { sql, cache, lastAccount } = step;
   const consenting = await consentingTo(step, asked);
-  let eligible = intersection(subjects, consenting);
+  let eligible = intersection(subjects, consenting).without(overspentSubjects(step, asked, limit));
   // Somebody who was erased after the cut and is back must not be counted with their old records.
   const isSnapshotBehind = basis.versions.join() !== cache.versions(asked.domain).join();
   if (isSnapshotBehind) {
@@ -97,7 +128,7 @@ export const eligibleFor = async (
  * reservation. Returns the reservation's ID and the cohort. A large change takes several runs.
  */
 export const joinCohort = async (
-  { sql, cache, buffer, journal, wordsPerStep, prepared, takeCohortTurn }: TaskStepContext,
+  { sql, cache, buffer, journal, wordsPerStep, prepared, takeLedgerTurn }: TaskStepContext,
   asked: Asked,
   eligible: SubjectSet,
 ): Promise<{ readonly id: bigint; readonly cohort: bigint }> => {
@@ -106,11 +137,10 @@ export const joinCohort = async (
   const known = cache.sets.cohort(usage, domain);
   const cohort = known?.at.cohort ?? (await cache.nextNumber(sql));
   const change = nextChange(known?.members ?? NOBODY, eligible, wordsPerStep);
-  // Two snapshots of the same tables differ if an import came between them. Their steps would undo each other's first
-  // part for ever.
+  // Two steps that want different members would undo each other's first part for ever.
   if (change && !change.isLast && !prepared.changesInParts)
     throw new Unprepared(async () => {
-      await takeCohortTurn();
+      await takeLedgerTurn();
       prepared.changesInParts = true;
     });
   if (change) {

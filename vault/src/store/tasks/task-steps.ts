@@ -178,7 +178,7 @@ const isUidTaken = (logged: VaultUse, use: VaultUse, isReserved: boolean): boole
 /**
  * Selects the eligible subjects, reserves their budget and takes the snapshot (B2, B4, B5). Only
  * public information, such as the odometer, and the snapshot's size class can refuse the task.
- * Subjects who lack consent are left out silently.
+ * Subjects who lack consent or budget are left out silently.
  */
 export const reserveTask = async (step: TaskStepContext, request: ReserveRequest): Promise<ReserveOutcome> => {
   const { cache } = step;
@@ -213,7 +213,7 @@ const createReservation = async (
 ): Promise<Reservation> => {
   const { cache, buffer, journal } = step;
   const { task, domain, usage, submitter, nonce, ask, join, time = 0 } = request;
-  const eligible = await eligibleFor(step, request, current);
+  const eligible = await eligibleFor(step, request, request.limit, current);
   const mark = await firstConsentMark(step, request);
   const { id, cohort } = await joinCohort(step, request, eligible);
   const attempt = createAttempt(step, { id, task, attempt: 1n }, current.snapshot, eligible, mark);
