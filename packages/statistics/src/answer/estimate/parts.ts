@@ -47,8 +47,8 @@ export const withWhole = (sum: EstimatedSum, sums: readonly TrueSum[]): Estimate
 type NoiseOf = (index: number, noised: Estimate, cell: number) => readonly number[];
 
 /**
- * A part of rows is estimated as a plain sum, since its losses are those of one. That estimate draws all its noise anew,
- * so the whole's share of it is replaced by the whole's own draws.
+ * A centred sum over several rows of a person is estimated as a plain sum, because clipping takes the same from both.
+ * That estimate samples all its noise anew, so the share that comes from the count is replaced by the count's samples.
  */
 const withNoiseOfWhole = (
   sum: EstimatedSum,
