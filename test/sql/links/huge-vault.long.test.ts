@@ -150,12 +150,14 @@ test('on eight pods the join fits its window, which one pod would miss', async (
 });
 
 test('on one pod it is refused before any charge, and each piece of advice works', async () => {
-  const { record, told } = await ask(1);
+  // Even the smallest Vault of the size class, which has about half the ranges, would miss this window.
+  const tooShort = { executionMs: Math.floor(0.45 * RANGES * rangeMs) };
+  const { record, told } = await ask(1, tooShort);
   expect(record.state).toBe('rejected');
   expect(told).toContain('ReportTooSlow');
   expect(await store.reservation(record.uid)).toBeUndefined();
   const mostPods = Number(/slices\.mostPods to (\d+)/.exec(told)![1]);
-  expect(await isInTime(await ask(mostPods))).toBe(true);
+  expect(await isInTime(await ask(mostPods, tooShort))).toBe(true);
   const executionMs = 1000 * Number(/windows\.execution to (\d+) s/.exec(told)![1]);
   expect(await isInTime(await ask(1, { executionMs }))).toBe(true);
 });
