@@ -28,16 +28,20 @@ export const shellsIn =
     return run('bash', ['-e', '-o', 'pipefail', '-c', script], { cwd: folder, env, timeoutMs: TIMEOUT_MS });
   };
 
-/** The hospitals install the chart of `checkout`. Release 6 knows these spellings too. */
-export const admitMembers = async (as: RunAs, checkout: string): Promise<void> => {
-  const digest = digestIn(await as('operator', 'kubectl symphony group invite institute --submitter'));
-  await as('institute', `kubectl symphony join --invitation institute.invitation --digest ${digest}`);
+/** Gives the flags of `join` for what `group invite` has printed. */
+export type JoinFlags = (invited: string) => string;
+const withDigest: JoinFlags = (invited) => `--digest ${digestIn(invited)}`;
+
+/** The hospitals install the chart of `checkout`. */
+export const admitMembers = async (as: RunAs, checkout: string, joinFlags = withDigest): Promise<void> => {
+  const flags = joinFlags(await as('operator', 'kubectl symphony group invite institute --submitter'));
+  await as('institute', `kubectl symphony join --invitation institute.invitation ${flags}`);
   const images = (['agent', 'vault', 'sidecar', 'executor'] as const).map((name) => `image.${name}=${IMAGES[name]}`);
   for (const name of HOSPITALS) {
     await as('operator', `kubectl symphony group invite ${name}`);
     await as(
       name,
-      `kubectl symphony join --invitation ${name}.invitation --digest ${digest} ${name === 'alder' ? '--compute' : ''}
+      `kubectl symphony join --invitation ${name}.invitation ${flags} ${name === 'alder' ? '--compute' : ''}
       kubectl apply --server-side -f ${name}/secrets.yaml
       helm install scs-enterprise ${checkout}/charts/scs-enterprise -n ${name} -f ${name}/values.yaml \\
         --set vaults.memoryRequestPercent=10,${images.join()}`,

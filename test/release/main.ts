@@ -19,7 +19,8 @@ import { tryStaging } from './install/staging.ts';
 import { onTwoClusters, tryInstall } from './install/trial.ts';
 import { tryTutorials } from './tutorials.ts';
 import { groupUpgrade } from './upgrade/group.ts';
-import { OLD } from './upgrade/old-release.ts';
+import { EARLIER, OLD } from './upgrade/old-release.ts';
+import { pausedUpgrade } from './upgrade/paused.ts';
 import { pilotUpgrade } from './upgrade/pilot.ts';
 import { tryUpgrade } from './upgrade/releases.ts';
 
@@ -102,6 +103,11 @@ const trials = [
     name: 'pilot-upgrade',
     title: `a running pilot of ${OLD.name} is upgraded`,
     work: (_: string, folder: string) => tryUpgrade(pilotUpgrade, folder),
+  },
+  {
+    name: 'paused-upgrade',
+    title: `a pilot of ${EARLIER.name} is upgraded with a pause`,
+    work: (_: string, folder: string) => tryUpgrade(pausedUpgrade, folder),
   },
   { name: 'tutorials', title: 'the demo, the first question and the tour', work: tryTutorials },
 ];

@@ -49,6 +49,7 @@ import {
   operate,
   podsOf,
   prepareSignersMove,
+  retireOldEnclaves,
   untilUpgraded,
   upgradeEnterprise,
   upgradeMasters,
@@ -300,10 +301,11 @@ const steps = ({ checkout, plugin, measurement }: Releases): readonly Step[] => 
     ['the new plugin prints what the old one has paid for', askWithOutdatedPlugin],
     ['the schedule runs again', () => untilNextScheduledAnswer(activatedAtMs).then(endFrequentSchedule)],
     ['the resting Tasks are still answered, and a rollback is free', () => assertTasksRest().then(rollBackEdit)],
+    ['the vote that retires the old enclaves', () => whileAsking(ask, retireOldEnclaves)],
     ...measuring,
     ['the shopper collects all other dividends', collectDividends],
     ['the first answers are whole, and nothing was paid twice', conclude],
   ];
 };
 
-export const groupUpgrade: UpgradeTrial = { setUp, steps };
+export const groupUpgrade: UpgradeTrial = { from: OLD, setUp, steps };

@@ -7,6 +7,7 @@ import { repository } from '../../../tools/release/artefact.ts';
 import { kubeconfigPath } from '../../../tools/cluster/cluster.ts';
 import { IMAGES } from '../../../tools/demo/cluster-under-test.ts';
 import { groupFolder } from '../../../tools/demo/folders.ts';
+import { existingGroup } from '../../../tools/demo/group.ts';
 import { forward } from '../../../tools/demo/port-forward.ts';
 import { SIGNER_NAMESPACE, until, type Images } from '../../../tools/demo/system.ts';
 import { shellsIn, type RunAs } from '../../group/pilot-members.ts';
@@ -95,6 +96,10 @@ export const enact = async (name: string, change = ''): Promise<void> => {
   await vote(name, `${change} --close-epoch`);
   await untilEnacted(name);
 };
+
+/** The genesis allows only the enclaves of the old release. */
+export const retireOldEnclaves = (): Promise<void> =>
+  enact('retire', `--retire ${existingGroup(GROUP)!.genesis.policy.enclave.measurements[0]}`);
 
 /** Marks an applied Task that is meant never to complete. */
 export const STALLS_LABEL = 'stalls';

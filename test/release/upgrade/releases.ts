@@ -10,7 +10,7 @@ import { buildImages } from '../../../tools/demo/cluster-under-test.ts';
 import { groupFolder } from '../../../tools/demo/folders.ts';
 import { assertNoDemo } from '../../../tools/demo/resume.ts';
 import { diagnose } from '../../../tools/demo/system.ts';
-import { OLD } from './old-release.ts';
+import type { OldRelease } from './old-release.ts';
 import { GROUP, MINUTES, nextRef } from './operator.ts';
 import { recordTasks } from './task-history.ts';
 
@@ -24,27 +24,28 @@ export interface Releases {
 }
 export type Step = readonly [title: string, work: () => Promise<unknown>];
 export interface UpgradeTrial {
+  readonly from: OldRelease;
   /** A module that runs in the old release's checkout, and installs a group with its tools. */
   readonly setUp: string;
   readonly steps: (releases: Releases) => readonly Step[];
 }
 
-export const tryUpgrade = async ({ setUp, steps }: UpgradeTrial, folder: string): Promise<void> => {
+export const tryUpgrade = async ({ from, setUp, steps }: UpgradeTrial, folder: string): Promise<void> => {
   await assertNoDemo();
   // The members of an earlier run would remember its group.
-  rmSync(groupFolder(GROUP), { recursive: true });
+  rmSync(groupFolder(GROUP), { recursive: true, force: true });
   const checkout = join(folder, 'old');
   const there = { cwd: checkout, timeoutMs: 30 * MINUTES };
-  await step(`a checkout of ${OLD.name}`, async () => {
+  await step(`a checkout of ${from.name}`, async () => {
     await run('git', ['clone', '--quiet', repository, checkout]);
-    await run('git', ['checkout', '--quiet', OLD.commit], there);
+    await run('git', ['checkout', '--quiet', from.commit], there);
     await run('make', ['node_modules'], there);
   });
   const [{ images, measurement }, plugin] = await step('the images and the plugin of this release', () =>
     Promise.all([buildImages(['scs-reader'], true), buildPlugin(join(folder, 'kubectl-symphony'), process.execPath)]),
   );
   try {
-    await step(`a group of ${OLD.name}`, () => run(process.execPath, ['--input-type=module', '-e', setUp], there));
+    await step(`a group of ${from.name}`, () => run(process.execPath, ['--input-type=module', '-e', setUp], there));
     await step('the new images', () => loadImages(images.map((image) => ({ ...image, ref: nextRef(image.ref) }))));
     await using _ = recordTasks();
     for (const [title, work] of steps({ checkout, plugin, measurement })) await step(title, work);

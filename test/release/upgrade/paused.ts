@@ -1,0 +1,61 @@
+/** Upgrades a pilot of an earlier release with a pause, as "Step up from a version below 10" in upgrading.md says. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { NEWEST_PROTOCOL } from '@scs/protocol/version';
+import { repository } from '../../../tools/release/artefact.ts';
+import { approveAll, askFirstQuestions, assertStoredAnswersFree, renewApprovals, runStudy } from './approvals.ts';
+import { deliverConsents } from './consents.ts';
+import { upgradePlugin } from './old-plugin.ts';
+import { EARLIER } from './old-release.ts';
+import { as, completedTasks, enact, eventually, operate, retireOldEnclaves, upgradeMasters } from './operator.ts';
+import { activate, admitAll, ask, askFirst, conclude, setUp, upgradeHospitals } from './pilot-steps.ts';
+import type { Releases, Step, UpgradeTrial } from './releases.ts';
+
+/** That release's `join` takes no digest. */
+const noJoinFlags = (): string => '';
+
+const listOpenTasks = (): Promise<string> => {
+  const page = readFileSync(join(repository, 'docs/operate/upgrading.md'), 'utf8');
+  return operate(`${/kubectl get tasks -A --field-selector .*/.exec(page)![0]} -o name`);
+};
+
+const pause = async (): Promise<void> => {
+  await completedTasks();
+  assert.equal(await listOpenTasks(), '');
+};
+
+const EARLY = 'during-the-pause';
+
+/** An analyst who asks too early waits for the vote, and then gets her answer. */
+const voteWhileOneWaits = async (): Promise<void> => {
+  const voteOnceItWaits = async (): Promise<void> => {
+    await eventually('the question to wait for the vote', async () => {
+      const task = await as('institute', `kubectl get task/${EARLY} --ignore-not-found -o json`);
+      return task.includes('WaitingForProtocol');
+    });
+    assert.match(await listOpenTasks(), new RegExp(EARLY));
+    await activate();
+  };
+  await Promise.all([ask(EARLY), voteOnceItWaits()]);
+};
+
+const steps = ({ checkout, plugin, measurement }: Releases): readonly Step[] => [
+  ['an analyst and two hospitals join', () => admitAll(checkout, noJoinFlags)],
+  ['alder approves statements, a fit and studies', approveAll],
+  [`questions under ${EARLIER.name}`, () => askFirst().then(askFirstQuestions)],
+  ['no Task is open', pause],
+  ['the new plugin', () => upgradePlugin(plugin)],
+  ['helm upgrade scs', upgradeMasters],
+  ['the vote for the new enclaves', () => enact('enclaves', `--allow ${measurement}`)],
+  ['helm upgrade scs-enterprise, twice', () => upgradeHospitals(measurement)],
+  [`the vote for version ${NEWEST_PROTOCOL}`, voteWhileOneWaits],
+  ['the stored answers are still free', assertStoredAnswersFree],
+  ['a study that has not run', () => runStudy('later')],
+  ['the old source brings new revocations', deliverConsents],
+  ['the vote that retires the old enclaves', retireOldEnclaves],
+  ['renewed approvals cover new questions, and allow no other statement', renewApprovals],
+  ["the first answer and the Vaults' logs are whole", conclude],
+];
+
+export const pausedUpgrade: UpgradeTrial = { from: EARLIER, setUp, steps };
