@@ -6,10 +6,18 @@ import { root } from './testing/repository.ts';
 import { longFiles } from './testing/runs.ts';
 import { say } from './testing/stage.ts';
 import { tiersOf } from './testing/tiers.ts';
-import { readMeasured, RECORDED, RECORDED_FILE, updated } from './testing/times.ts';
+import { readMeasured, RECORDED, RECORDED_FILE, speedOf, updated } from './testing/times.ts';
+
+const measured = readMeasured();
+const speed = speedOf(RECORDED, measured);
+if (speed === undefined) {
+  say('Too few files have run in this checkout to tell how fast the machine is. Run make test first.');
+  process.exit(2);
+}
+say(`One second of this machine counts as ${speed.toFixed(2)} recorded seconds.`);
 
 const files = { short: shortTests(), long: longFiles() };
-const times = updated(RECORDED, readMeasured(), files);
+const times = updated(RECORDED, measured, speed, files);
 writeFileSync(join(root, RECORDED_FILE), `${JSON.stringify(times, undefined, 2)}\n`);
 
 const { fast, slow } = tiersOf(files.short, times.short);

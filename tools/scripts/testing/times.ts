@@ -1,5 +1,5 @@
 /**
- * The CPU time of each test file. Every run notes what it measures in `build/`, and `npm run times` copies that into
+ * The CPU time of each test file. Every run notes what it measures in `build/`, and `npm run times` scales that into
  * cpu-seconds.json. The tiers, the shards and CI's plan read only the committed file, so they are the same everywhere.
  */
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
@@ -44,16 +44,32 @@ export const readMeasured = (): Times => {
   return times;
 };
 
-/** A measurement replaces the recorded time. Only the given files stay, in their alphabetical order. */
+/** Among fewer files, those whose own cost has changed would pass for the machine's speed. */
+export const LEAST_COMPARED = 50;
+
+/**
+ * Says how many recorded seconds one second of this machine is worth. That is the median ratio of the short files that
+ * have both times. Without it, a fast machine's times would put too many files into `make test`.
+ */
+export const speedOf = (recorded: Times, measured: Times): number | undefined => {
+  const ratios = Object.entries(measured.short)
+    .flatMap(([file, seconds]) => (seconds > 0 && recorded.short[file] ? [recorded.short[file] / seconds] : []))
+    .toSorted((a, b) => a - b);
+  return ratios.length < LEAST_COMPARED ? undefined : ratios[Math.floor(ratios.length / 2)];
+};
+
+/** A measurement, times the machine's speed, replaces the recorded time. Only the given files stay, sorted. */
 export const updated = (
   recorded: Times,
   measured: Times,
+  speed: number,
   files: Readonly<Record<Length, readonly string[]>>,
 ): Times => {
   const secondsAt = (length: Length): SecondsByFile =>
     Object.fromEntries(
       files[length].toSorted().flatMap((file) => {
-        const seconds = measured[length][file] ?? recorded[length][file];
+        const here = measured[length][file];
+        const seconds = here === undefined ? recorded[length][file] : Number((here * speed).toFixed(2));
         return seconds === undefined ? [] : [[file, seconds]];
       }),
     );
