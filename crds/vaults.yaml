@@ -638,7 +638,7 @@ spec:
                   maxLength: 253
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 encryption:
-                  description: The key that encrypts the data key of the Vault's file; absent = the Secret <vault>-data-key.
+                  description: The key that encrypts the data key of the Vault's file; absent = the Secret vault-NAME-data-key.
                   type: object
                   properties:
                     kms:

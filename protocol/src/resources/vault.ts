@@ -184,7 +184,7 @@ export const VaultSpec = z.object({
     "Service account of the Vault's pod. Without `cloudSecret`, the cloud's role of that account opens buckets and KMS.",
   ),
   encryption: Encryption.optional().describe(
-    "The key that encrypts the data key of the Vault's file; absent = the Secret <vault>-data-key.",
+    "The key that encrypts the data key of the Vault's file; absent = the Secret vault-NAME-data-key.",
   ),
   journal: Journal.optional().describe(
     'Encrypted copy of the journal outside the volume, written before each step takes effect; without a claim or bucket the agent makes a claim for it.',
