@@ -3,8 +3,15 @@ import { wrapped } from '../../../protocol/scripts/wrapped.ts';
 import { GROUP, rootSchema, VERSION, type Definition, type Schema } from '@scs/protocol/resources';
 import { bulletList, code, link, page, prose, table, withFullStop } from './markdown.ts';
 
+interface Format {
+  readonly name: string;
+  readonly meaning: string;
+  readonly maxLength?: number;
+  readonly pattern?: string;
+}
+
 /** Patterns that many fields share are shown by name, and explained once. */
-const FORMATS: readonly { name: string; maxLength?: number; pattern: string; meaning: string }[] = [
+const FORMATS: readonly Format[] = [
   { name: 'address', maxLength: 66, pattern: '^0x[0-9a-f]{64}$', meaning: 'An account on the chain.' },
   { name: 'date', maxLength: 10, pattern: '^[0-9]{4}-[0-9]{2}-[0-9]{2}$', meaning: 'A day, such as `2017-03-02`.' },
   {
@@ -20,17 +27,41 @@ const FORMATS: readonly { name: string; maxLength?: number; pattern: string; mea
     pattern: '^[0-9a-f]{64}$',
     meaning: '32 bytes in lowercase hexadecimal: a digest or a key.',
   },
+  {
+    name: 'actor',
+    maxLength: 66,
+    pattern: '^(0x[0-9a-f]{64}|[A-Za-z][A-Za-z0-9_.-]{0,62})$',
+    meaning: "An actor's name or address.",
+  },
+  { name: 'digits', maxLength: 30, pattern: '^[0-9]{1,30}$', meaning: 'A whole number in quotes.' },
+  { name: 'feature', maxLength: 64, pattern: '^[a-z][a-z0-9_-]*$', meaning: 'A name in lower case.' },
+  {
+    name: 'https',
+    maxLength: 800,
+    pattern: String.raw`^https:\/\/[A-Za-z0-9.-]{1,253}(:[0-9]{1,5})?(\/[A-Za-z0-9._~%/=?&+-]{0,512})?$`,
+    meaning: 'A URL with HTTPS.',
+  },
 ];
+
+const TIME: Format = { name: 'time', maxLength: 40, meaning: 'A time in the form of RFC 3339.' };
+
+/** The status of most new objects. */
+const EMPTY_STATUS = '{"observedGeneration":0}';
+
+/** These descriptions of an item only repeat that of its list. */
+const PLAIN_ITEMS = new Set(['A value.', 'A marker.', 'Name of a column.']);
 
 const COMMON_STATUS = 'Common fields of a status';
 /** A field that the statuses of so many kinds share is described once. */
 const MIN_COMMON_USES = 4;
+/** An object that has so many fields of an earlier one links to them. */
+const MIN_SHARED_FIELDS = 3;
 
 /** The heading under which each object was first described, by its shape. */
 type Headings = Map<string, string>;
 
-const formatOf = (schema: Schema): string | undefined =>
-  FORMATS.find(({ pattern }) => pattern === schema['pattern'])?.name;
+const formatOf = (schema: Schema): Format | undefined =>
+  schema['format'] === 'date-time' ? TIME : FORMATS.find(({ pattern }) => pattern === schema['pattern']);
 
 /** Returns the messages of a schema's CEL validation rules. */
 const rulesOf = (schema: Schema): string[] => {
@@ -61,9 +92,7 @@ const rangeText = (label: string, minimum: unknown, maximum: unknown): string | 
 };
 
 const rangesOf = (schema: Schema): string[] => {
-  const formatImpliesLength = FORMATS.some(
-    ({ pattern, maxLength }) => pattern === schema['pattern'] && maxLength === schema['maxLength'],
-  );
+  const formatImpliesLength = formatOf(schema)?.maxLength === schema['maxLength'];
   return [
     schema['exclusiveMinimum']
       ? `Value: above ${boundOf(schema['minimum'])}`
@@ -95,12 +124,12 @@ const typeOf = (schema: Schema, headings: Headings): string => {
   if (schema['x-kubernetes-int-or-string']) return 'integer or string';
   if (schema.type === undefined) return 'number or string';
   const format = formatOf(schema);
-  if (format !== undefined) return `string (${link(format, 'Formats')})`;
-  return schema['format'] === 'date-time' ? 'string (RFC 3339 time)' : schema.type;
+  return format === undefined ? schema.type : `string (${link(format.name, 'Formats')})`;
 };
 
 const descriptionCell = (schema: Schema): string => {
-  const descriptions = new Set([schema.description, schema.items?.description].filter((text) => text !== undefined));
+  const texts = [schema.description, schema.items?.description].filter((text) => text !== undefined);
+  const descriptions = new Set(texts.filter((text, i) => i === 0 || !PLAIN_ITEMS.has(withFullStop(text))));
   const lines = [...descriptions].map((text) => prose(withFullStop(text)));
   if (schema['default'] !== undefined) lines.push(`**Default:** ${literal(schema['default'])}`);
   for (const constraint of constraintsOf(schema)) lines.push(`• ${constraint}`);
@@ -150,15 +179,41 @@ const commonFieldsOf = (definitions: readonly Definition[]): CommonFields => {
 
 const fieldTable = (rows: readonly string[][]): string => table(['Field', 'Type', 'Description'], rows);
 
-const objectBlocks = (schema: Schema, names: readonly string[], headings: Headings, common: CommonFields): string[] => {
-  const isCommon = (name: string): boolean => common.has(fieldKeyOf(schema, name));
-  const rows = names.filter((name) => !isCommon(name)).map((name) => fieldRow(schema, name, headings));
-  const commonNames = names.filter(isCommon).map(code);
-  const blocks = rows.length > 0 ? [fieldTable(rows)] : [];
-  if (commonNames.length > 0) blocks.push(`${link('Common fields', COMMON_STATUS)}: ${commonNames.join(', ')}.`);
+const ruleBlocks = (schema: Schema): string[] => {
   const rules = rulesOf(schema);
-  if (rules.length > 0) blocks.push('Rules:', bulletList(rules));
-  return blocks;
+  return rules.length > 0 ? ['Rules:', bulletList(rules)] : [];
+};
+
+/** Finds the first earlier section that has most of these fields, each exactly alike. */
+const sharedFields = (schema: Schema, names: readonly string[], earlier: readonly Section[]) =>
+  earlier
+    .map(({ heading, schema: other }) => ({
+      heading,
+      names: names.filter((name) => fieldKeyOf(other, name) === fieldKeyOf(schema, name)),
+    }))
+    .find((shared) => shared.names.length >= MIN_SHARED_FIELDS && shared.names.length > names.length / 2);
+
+const sectionBlocks = (
+  section: Section,
+  headings: Headings,
+  common: CommonFields,
+  earlier: readonly Section[],
+): string[] => {
+  const { heading, schema } = section;
+  const isCommon = (name: string): boolean => common.has(fieldKeyOf(schema, name));
+  const names = Object.keys(schema.properties!);
+  const commonNames = names.filter(isCommon);
+  const otherNames = names.filter((name) => !isCommon(name));
+  const shared = sharedFields(schema, otherNames, earlier);
+  const ownNames = otherNames.filter((name) => !shared?.names.includes(name));
+
+  const blocks = [`### ${heading}`];
+  if (ownNames.length > 0) blocks.push(fieldTable(ownNames.map((name) => fieldRow(schema, name, headings))));
+  if (shared)
+    blocks.push(wrapped(`As in ${link(shared.heading, shared.heading)}: ${shared.names.map(code).join(', ')}.`));
+  if (commonNames.length > 0)
+    blocks.push(`${link('Common fields', COMMON_STATUS)}: ${commonNames.map(code).join(', ')}.`);
+  return [...blocks, ...ruleBlocks(schema)];
 };
 
 const scopeOf = (definition: Definition): string => (definition.namespaced ? 'namespace' : 'cluster');
@@ -170,26 +225,52 @@ const columnsSentence = ({ plural, shortNames, columns }: Definition): string =>
   return `${command} shows the columns ${names.join(', ')}.`;
 };
 
-const resourceBlocks = (definition: Definition, headings: Headings, common: CommonFields): string[] => {
+/** Says where a kind's status is unlike those of the others. */
+const statusBlocks = (kind: string, status: Schema, headings: Headings): string[] => {
+  const blocks: string[] = [];
+  const heading = headings.get(shapeOf(status))!;
+  if (!heading.startsWith(`${kind} `)) blocks.push(`Its status has the fields of ${link(heading, heading)}.`);
+  if (status['default'] === undefined) blocks.push('A new object has no status.');
+  else if (JSON.stringify(status['default']) !== EMPTY_STATUS)
+    blocks.push(`A new object has the status ${literal(status['default'])}.`);
+  return blocks;
+};
+
+/** Adds the kind's sections to `described`. */
+const resourceBlocks = (
+  definition: Definition,
+  headings: Headings,
+  common: CommonFields,
+  described: Section[],
+): string[] => {
   const { kind, description } = definition;
   const root = rootSchema(definition);
-  const parts = ['spec', 'status'];
-  const sections = parts.flatMap((part) => newSections(kind, part, root.properties![part]!, headings));
-  return [
+  const sections = ['spec', 'status'].flatMap((part) => newSections(kind, part, root.properties![part]!, headings));
+  const blocks = [
     `## ${kind}`,
     wrapped(prose(description)),
     wrapped(columnsSentence(definition)),
-    ...objectBlocks(root, parts, headings, common),
-    ...sections.flatMap(({ heading, schema }) => [
-      `### ${heading}`,
-      ...objectBlocks(schema, Object.keys(schema.properties!), headings, common),
-    ]),
+    ...statusBlocks(kind, root.properties!['status']!, headings),
+    ...ruleBlocks(root),
   ];
+  for (const section of sections) {
+    blocks.push(...sectionBlocks(section, headings, common, described));
+    described.push(section);
+  }
+  return blocks;
 };
+
+const formatRow = ({ name, meaning, maxLength, pattern }: Format): string[] => [
+  name,
+  meaning,
+  boundOf(maxLength) ?? '',
+  pattern === undefined ? '' : code(pattern),
+];
 
 export const resourcesPage = (definitions: readonly Definition[]): string => {
   const headings: Headings = new Map();
   const common = commonFieldsOf(definitions);
+  const described: Section[] = [];
   const apiVersion = code(`${GROUP}/${VERSION}`);
   return page('protocol/src/resources', [
     '# Custom resources',
@@ -203,16 +284,15 @@ export const resourcesPage = (definitions: readonly Definition[]): string => {
         prose(firstSentence(definition.description)),
       ]),
     ),
+    'Every resource needs a `spec`, which is the desired state or a decision. Its `status` is the observed\n' +
+      `state, as far as it is certified. Unless its kind says otherwise, a new object has the status\n${code(EMPTY_STATUS)}.`,
     'Each object has a table of its fields, and an object that occurs in several places is described once.\n' +
       'A field is optional unless it is marked as required. The API server refuses a manifest that breaks a\n' +
       'listed constraint; a rule is shown as the message of that refusal.',
-    ...definitions.flatMap((definition) => resourceBlocks(definition, headings, common)),
+    ...definitions.flatMap((definition) => resourceBlocks(definition, headings, common, described)),
     `## ${COMMON_STATUS}`,
     fieldTable([...common.values()].map(({ name, status }) => fieldRow(status, name, headings))),
     '## Formats',
-    table(
-      ['Format', 'Meaning', 'Pattern'],
-      FORMATS.map(({ name, meaning, pattern }) => [name, meaning, code(pattern)]),
-    ),
+    table(['Format', 'Meaning', 'Most characters', 'Pattern'], [...FORMATS, TIME].map(formatRow)),
   ]);
 };
