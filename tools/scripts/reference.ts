@@ -4,7 +4,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { commands } from '../../cli/src/commands/index.ts';
+import { commandLists } from '../../cli/src/commands/index.ts';
 import { loadAll } from '../../cli/src/shell/listed-command.ts';
 import { definitions } from '@scs/protocol/resources';
 import { commandsPage } from './reference/commands.ts';
@@ -27,10 +27,14 @@ for (const problem of tableProblems(errorTable, readSources())) {
 const inRepository = (name: string): string => join(import.meta.dirname, '../..', name);
 const UPGRADE_NOTES = 'docs/operate/upgrade-notes.md';
 
+const loadedLists = await Promise.all(
+  commandLists.map(async ({ heading, commands }) => ({ heading, commands: await loadAll(commands) })),
+);
+
 const pages = {
   'docs/troubleshooting.md': troubleshootingPage(errorTable),
   'protocol/src/core/gen/error-code.ts': errorCodeType(errorTable),
-  'docs/reference/commands.md': commandsPage(await loadAll(commands)),
+  'docs/reference/commands.md': commandsPage(loadedLists),
   'docs/reference/resources.md': resourcesPage(definitions),
   [UPGRADE_NOTES]: withKnownFaults(readFileSync(inRepository(UPGRADE_NOTES), 'utf8')),
 };

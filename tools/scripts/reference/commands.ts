@@ -1,50 +1,67 @@
 /** The reference of the command line, made from the declarations of the commands. */
 import { EXAMPLES } from '../../../cli/src/commands/lists/examples.ts';
-import { spellingOf } from '../../../cli/src/shell/command.ts';
+import { WALLET_OPTIONS } from '../../../cli/src/keys/wallet.ts';
+import { MONEY_OPTIONS } from '../../../cli/src/money/money.ts';
+import { spellingOf, type Options } from '../../../cli/src/shell/command.ts';
 import type { LoadedCommand } from '../../../cli/src/shell/listed-command.ts';
+import { GENESIS_OPTIONS, KUBE_OPTIONS, VAULT_OPTIONS } from '../../../cli/src/shell/options.ts';
 import { wrapped } from '../../../protocol/scripts/wrapped.ts';
 import { bulletList, code, codeBlock, link, page, prose, table, withFullStop } from './markdown.ts';
 
-/** A flag that so many commands share is described at the top of the page. */
-const MIN_COMMON_USES = 15;
 /** A flag that so many commands share is described under the first of them. */
 const MIN_SHARED_USES = 3;
+/** A command that has so many flags of an earlier one links to them, even if no third has them. */
+const MIN_SHARED_FLAGS = 3;
 
 interface Flag {
   /** Such as `-n, --namespace NAME`. */
   readonly spelling: string;
   readonly meaning: string;
 }
-/** The common flags by their spelling, with the least frequent first. */
-type CommonFlags = ReadonlyMap<string, Flag>;
-/** The command that describes each shared flag, by the flag's text. */
-type FirstUsers = ReadonlyMap<string, LoadedCommand>;
+/** By a flag's text: a link to the first section that has it, and whether several commands do. */
+type Places = ReadonlyMap<string, { readonly place: string; readonly isShared: boolean }>;
+
+/** The commands of one role. */
+export interface LoadedList {
+  readonly heading: string;
+  readonly commands: readonly LoadedCommand[];
+}
 
 const nameOf = (command: LoadedCommand): string => command.words.join(' ');
 
-const flagsOf = ({ options }: LoadedCommand): Flag[] =>
+const flagsOf = (options: Options): Flag[] =>
   Object.entries(options).map(([name, option]) => ({ spelling: spellingOf(name, option), meaning: option.help }));
+
+const { 'chain-url': chainUrl, contract, output } = MONEY_OPTIONS;
+/** The flags that many commands take together are described at the top of the page. */
+const FLAG_SETS = [
+  { name: 'genesis', heading: 'Genesis flags', flags: flagsOf(GENESIS_OPTIONS) },
+  { name: 'cluster', heading: 'Cluster flags', flags: flagsOf(KUBE_OPTIONS) },
+  { name: 'Vault', heading: 'Vault flags', flags: flagsOf(VAULT_OPTIONS) },
+  { name: 'chain', heading: 'Chain flags', flags: flagsOf({ 'chain-url': chainUrl, contract, output }) },
+  { name: 'wallet', heading: 'Wallet flags', flags: flagsOf(WALLET_OPTIONS) },
+];
 
 const textOf = ({ spelling, meaning }: Flag): string => `${spelling} ${meaning}`;
 
 /** Turns `-n, --namespace NAME` into `--namespace`. */
 const longNameOf = ({ spelling }: Flag): string => spelling.replace(/^-\w, /, '').replace(/ .*/, '');
 
-/** Returns the flags that many commands describe alike, each with its commonest text. */
-const commonFlagsOf = (commands: readonly LoadedCommand[]): CommonFlags => {
-  const usesByText = Map.groupBy(commands.flatMap(flagsOf), textOf);
-  const leastFrequentFirst = [...usesByText.values()]
-    .filter((uses) => uses.length >= MIN_COMMON_USES)
-    .toSorted((a, b) => a.length - b.length)
-    .map((uses) => uses[0]!);
-  // Where a flag has two texts, the more frequent one overwrites the other.
-  return new Map(leastFrequentFirst.map((flag) => [flag.spelling, flag]));
-};
+const commandLink = (command: LoadedCommand): string => link(code(nameOf(command)), nameOf(command));
 
-const firstUsersOf = (commands: readonly LoadedCommand[]): FirstUsers => {
-  const uses = commands.flatMap((command) => flagsOf(command).map((flag) => ({ command, text: textOf(flag) })));
-  const shared = [...Map.groupBy(uses, ({ text }) => text)].filter(([, users]) => users.length >= MIN_SHARED_USES);
-  return new Map(shared.map(([text, users]) => [text, users[0]!.command]));
+const placesOf = (commands: readonly LoadedCommand[]): Places => {
+  const inSets = FLAG_SETS.flatMap(({ heading, flags }) =>
+    flags.map((flag) => ({ text: textOf(flag), place: link(heading, heading) })),
+  );
+  const inCommands = commands.flatMap((command) =>
+    flagsOf(command.options).map((flag) => ({ text: textOf(flag), place: commandLink(command) })),
+  );
+  const usesByText = Map.groupBy([...inSets, ...inCommands], ({ text }) => text);
+  return new Map(
+    usesByText
+      .entries()
+      .map(([text, uses]) => [text, { place: uses[0]!.place, isShared: uses.length >= MIN_SHARED_USES }]),
+  );
 };
 
 const flagTable = (flags: readonly Flag[]): string =>
@@ -63,25 +80,27 @@ const textBlocks = (text: string | undefined): string[] => {
   );
 };
 
-const commandLink = (command: LoadedCommand): string => link(code(nameOf(command)), nameOf(command));
-
 const flagsLine = (place: string, flags: readonly Flag[]): string =>
-  `${place}: ${flags.map((flag) => code(longNameOf(flag))).join(', ')}.`;
+  `As in ${place}: ${flags.map((flag) => code(longNameOf(flag))).join(', ')}.`;
 
 const asSentence = (text: string): string => withFullStop(text.replace(/^./, (first) => first.toUpperCase()));
 
-const commandSection = (command: LoadedCommand, common: CommonFlags, firstUsers: FirstUsers): string[] => {
-  const isCommon = ({ spelling, meaning }: Flag): boolean => common.get(spelling)?.meaning === meaning;
-  const commonFlags = flagsOf(command).filter(isCommon);
-  const flagsByFirstUser = Map.groupBy(
-    flagsOf(command).filter((flag) => !isCommon(flag)),
-    (flag) => firstUsers.get(textOf(flag)) ?? command,
+const commandSection = (command: LoadedCommand, places: Places): string[] => {
+  const flags = flagsOf(command.options);
+  const texts = new Set(flags.map(textOf));
+  const sets = FLAG_SETS.filter((set) => set.flags.every((flag) => texts.has(textOf(flag))));
+  const textsOfSets = new Set(sets.flatMap((set) => set.flags.map(textOf)));
+  const here = commandLink(command);
+  const otherFlags = flags.filter((flag) => !textsOfSets.has(textOf(flag)));
+  const placeOf = (flag: Flag) => places.get(textOf(flag))!;
+  const borrowed = [...Map.groupBy(otherFlags, (flag) => placeOf(flag).place)].filter(
+    ([place, group]) =>
+      place !== here && (group.length >= MIN_SHARED_FLAGS || group.some((flag) => placeOf(flag).isShared)),
   );
-  const ownFlags = flagsByFirstUser.get(command) ?? [];
-  const references = [...flagsByFirstUser]
-    .filter(([user]) => user !== command)
-    .map(([user, flags]) => flagsLine(`As in ${commandLink(user)}`, flags));
-  if (commonFlags.length > 0) references.push(flagsLine(link('Common flags', 'Common flags'), commonFlags));
+  const ownFlags = otherFlags.filter((flag) => !borrowed.some(([, group]) => group.includes(flag)));
+  const references = borrowed.map(([place, group]) => flagsLine(place, group));
+  if (sets.length > 0)
+    references.push(`Common flags: ${sets.map(({ name, heading }) => link(name, heading)).join(', ')}.`);
   const example = EXAMPLES[nameOf(command)];
 
   const blocks = [`## ${nameOf(command)}`, prose(asSentence(command.summary)), codeBlock('text', command.usage)];
@@ -89,23 +108,20 @@ const commandSection = (command: LoadedCommand, common: CommonFlags, firstUsers:
   if (ownFlags.length > 0) blocks.push(flagTable(ownFlags));
   if (references.length > 0) blocks.push(bulletList(references));
   blocks.push(...textBlocks(command.footer));
-  if (example) blocks.push('For example:', codeBlock('sh', example));
+  if (example && example !== command.usage) blocks.push('For example:', codeBlock('sh', example));
   return blocks;
 };
 
-export const commandsPage = (commands: readonly LoadedCommand[]): string => {
-  const common = commonFlagsOf(commands);
-  const firstUsers = firstUsersOf(commands);
+export const commandsPage = (lists: readonly LoadedList[]): string => {
+  const commands = lists.flatMap((list) => list.commands);
+  const places = placesOf(commands);
   return page('cli/src/commands', [
     '# Commands',
-    'These are all commands of the plugin `kubectl symphony`. `kubectl symphony COMMAND --help` prints the\nsame text in a terminal, with every flag in full.',
-    table(
-      ['Command', 'Purpose'],
-      commands.map((command) => [commandLink(command), prose(command.summary)]),
-    ),
-    'The exit code is 0 on success, 1 for a problem that you can fix, 2 for wrong usage, and 70 for a bug\nin the plugin.',
+    'These are all commands of the plugin `kubectl symphony`. `kubectl symphony COMMAND --help` prints the\nsame text in a terminal, with every flag in full. `kubectl symphony help --all` lists what each is for.',
+    bulletList(lists.map((list) => `**${list.heading}:** ${list.commands.map(commandLink).join(', ')}.`)),
+    'All commands have the same [exit codes](tasks.md#exit-codes).',
     '## Common flags',
-    flagTable([...common.values()].toReversed()),
-    ...commands.flatMap((command) => commandSection(command, common, firstUsers)),
+    ...FLAG_SETS.flatMap(({ heading, flags }) => [`### ${heading}`, flagTable(flags)]),
+    ...commands.flatMap((command) => commandSection(command, places)),
   ]);
 };
