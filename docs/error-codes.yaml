@@ -494,6 +494,7 @@ topics:
           The attestation does not hold. The message says why: the measurement is not in the policy, the chip is not
           registered, the TCB is too old, debug is on, or the certificates don't lead to the genesis' root.
         fix: |-
+          In a Vault's condition, the message names the vote or the file that is missing.
           On hardware, the masters log the message too. [Check the machine](operate/hardware.md#check-a-machine). If
           collateral is missing, expired or revoked, [renew it](operate/hardware.md#collateral). If Azure has a new
           paravisor, [allow it](operate/hardware.md#azure).
@@ -1187,7 +1188,9 @@ topics:
     codes:
       VaultUnreachable:
         cause: The Vault's pod did not answer the plugin. In condition `EnclavesAccepted`, it did not answer a confidential guest.
-        fix: Run `kubectl describe vault NAME`. For a guest under Cilium, set `socketLB.hostNamespaceOnly=true`.
+        fix: |-
+          Run `kubectl describe vault NAME`. For a guest under Cilium, set `socketLB.hostNamespaceOnly=true`. For any
+          other guest, check `networkPolicy.dns`.
       VaultStopped:
         cause: The Vault stopped before the command was done.
         fix: Run the command again. An import is stored whole or not at all, and never twice.
@@ -1313,8 +1316,8 @@ topics:
       NotReady:
         cause: The Vault runs and does not serve.
         fix: |-
-          The message and the log say why. `StoreLocked` means that another process holds the file, such as the pod
-          before, which is still ending. `StoreFailed` means that the volume and its key `vault-NAME-data-key` don't fit
+          The message and the log say why, as with [StoreLocked](#storelocked).
+          `StoreFailed` means that the volume and its key `vault-NAME-data-key` don't fit
           each other. The key is made only once, so restore the Secret.
       Serving:
         cause: The Vault serves. Its registration follows.
@@ -1542,11 +1545,13 @@ topics:
       StartReportOverdue:
         cause: |-
           Condition `EnclavesAccepted` is Unknown, because a warm pod has missed three start reports, or no master has
-          given the policy to judge them by. The message says which.
+          given the policy to judge them by. The message says which. The last verdict no longer counts.
         fix: For a silent pod, read `kubectl describe pod`, and delete it. Otherwise see the condition `Ready`.
       SandboxFailed:
         cause: The node does not start an enclave's confidential guest. The message has the kubelet's words.
-        fix: Give the node [all that it needs](operate/hardware.md#where-enclaves-run). Kata's own log is in the node's journal.
+        fix: |-
+          Give the node SEV-SNP or TDX in its firmware and kernel, Kata's runtime class, and
+          [all else that it needs](operate/hardware.md#where-enclaves-run). Kata's own log is in the node's journal.
       GuestPullFailed:
         cause: A confidential guest can't pull an image, or has timed out while it tried.
         fix: |-
@@ -1875,7 +1880,10 @@ topics:
 
           A helper, whose pod is named `SLICE-hNUMBER-ATTEMPT`, holds nothing up while it waits for a node. The slice's
           other pods count its ranges.
-        fix: Provide such a node. `kubectl describe pod` says what each node lacks.
+        fix: |-
+          Provide such a node. `kubectl describe pod` says what each node lacks. Kata's chart does not install Node
+          Feature Discovery by default. A guest also needs [its memory](operate/hardware.md#the-size-of-a-guest), and one
+          of the node's keys, to be free.
       HelperRefused:
         cause: |-
           An event of a Slice: the API server refused a helper's pod, usually because of a quota. The slice goes on with
@@ -2632,8 +2640,8 @@ topics:
       GasPriceAboveCeiling:
         cause: A transaction did not run at the highest gas price that SCS may offer. It cost nothing.
         fix: |-
-          Wait until the price falls, or raise the ceiling: `chain.maxGasPrice` for masters, `sponsor.maxGasPrice` for a
-          sponsor, and `SCS_MAX_GAS_PRICE` for the plugin. First compare `/v1/estimate_gas_price` of another provider.
+          Wait until the price falls, or [raise the ceiling](operate/chain-nodes.md#the-gas-price).
+          First compare `/v1/estimate_gas_price` of another provider.
       AccountBusy:
         cause: Another transaction of the gas account came first.
         fix: Nothing. The masters try again.
@@ -2755,7 +2763,7 @@ topics:
           image after the master had announced the newer version. It has stopped, and the other two go on.
         fix: |-
           Give it the image that they run. It then follows by itself, and you delete nothing. To begin a version, see
-          [A new version of the protocol](operate/upgrading.md#protocol-versions).
+          [Protocol versions](operate/upgrading.md#protocol-versions).
       GenerationOver:
         cause: |-
           The masters decided to replace one of them, and the epoch in which they did has ended. This generation decides
@@ -2799,8 +2807,8 @@ topics:
       DiskCorrupt:
         cause: The file does not read back as it was written, so the volume damages data.
         fix: |-
-          Replace it. Start the master with an empty volume while another master is up, and it learns everything from
-          there.
+          Replace it. Start the master with [an empty volume](operate/repair.md#replace-a-masters-volume) while another
+          master is up.
       VoteExists:
         cause: |-
           At that height this master has voted for another block than the one that its chain node shows, and it never
