@@ -10,7 +10,7 @@ import { bulletList, code, codeBlock, link, page, prose, table, withFullStop } f
 
 /** A flag that so many commands share is described under the first of them. */
 const MIN_SHARED_USES = 3;
-/** A command that has so many flags of an earlier one links to them, even if no third has them. */
+/** A rarer command that has so many flags of an earlier one links to them, even if no third has them. */
 const MIN_SHARED_FLAGS = 3;
 
 interface Flag {
@@ -93,12 +93,15 @@ const commandSection = (command: LoadedCommand, places: Places): string[] => {
   const here = commandLink(command);
   const otherFlags = flags.filter((flag) => !textsOfSets.has(textOf(flag)));
   const placeOf = (flag: Flag) => places.get(textOf(flag))!;
-  const borrowed = [...Map.groupBy(otherFlags, (flag) => placeOf(flag).place)].filter(
-    ([place, group]) =>
-      place !== here && (group.length >= MIN_SHARED_FLAGS || group.some((flag) => placeOf(flag).isShared)),
-  );
-  const ownFlags = otherFlags.filter((flag) => !borrowed.some(([, group]) => group.includes(flag)));
-  const references = borrowed.map(([place, group]) => flagsLine(place, group));
+  const flagsByPlace = Map.groupBy(otherFlags, (flag) => placeOf(flag).place);
+  const isLinked = (flag: Flag): boolean => {
+    const { place, isShared } = placeOf(flag);
+    if (place === here) return false;
+    return isShared || (!command.common && flagsByPlace.get(place)!.length >= MIN_SHARED_FLAGS);
+  };
+  const ownFlags = otherFlags.filter((flag) => !isLinked(flag));
+  const linked = Map.groupBy(otherFlags.filter(isLinked), (flag) => placeOf(flag).place);
+  const references = [...linked].map(([place, group]) => flagsLine(place, group));
   if (sets.length > 0)
     references.push(`Common flags: ${sets.map(({ name, heading }) => link(name, heading)).join(', ')}.`);
   const example = EXAMPLES[nameOf(command)];
