@@ -1882,8 +1882,8 @@ topics:
           other pods count its ranges.
         fix: |-
           Provide such a node. `kubectl describe pod` says what each node lacks. Kata's chart does not install Node
-          Feature Discovery by default. A guest also needs [its memory](operate/hardware.md#the-size-of-a-guest), and one
-          of the node's keys, to be free.
+          Feature Discovery by default. A guest also needs [its memory](operate/hardware.md#the-size-of-a-guest),
+          and one of the node's keys, to be free.
       HelperRefused:
         cause: |-
           An event of a Slice: the API server refused a helper's pod, usually because of a quota. The slice goes on with
