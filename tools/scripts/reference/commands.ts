@@ -115,13 +115,19 @@ const commandSection = (command: LoadedCommand, places: Places): string[] => {
   return blocks;
 };
 
+const indexOf = ({ heading, commands }: LoadedList): string =>
+  table(
+    [heading, 'Purpose'],
+    commands.map((command) => [commandLink(command), prose(command.summary)]),
+  );
+
 export const commandsPage = (lists: readonly LoadedList[]): string => {
   const commands = lists.flatMap((list) => list.commands);
   const places = placesOf(commands);
   return page('cli/src/commands', [
     '# Commands',
-    'These are all commands of the plugin `kubectl symphony`. `kubectl symphony COMMAND --help` prints the\nsame text in a terminal, with every flag in full. `kubectl symphony help --all` lists what each is for.',
-    bulletList(lists.map((list) => `**${list.heading}:** ${list.commands.map(commandLink).join(', ')}.`)),
+    'These are all commands of the plugin `kubectl symphony`. `kubectl symphony COMMAND --help` prints the\nsame text in a terminal, with every flag in full.',
+    ...lists.map(indexOf),
     'All commands have the same [exit codes](tasks.md#exit-codes).',
     '## Common flags',
     ...FLAG_SETS.flatMap(({ heading, flags }) => [`### ${heading}`, flagTable(flags)]),
