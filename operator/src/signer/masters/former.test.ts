@@ -3,11 +3,13 @@ import { expect, test } from 'vitest';
 import { ServerFailure } from '@scs/client/cluster';
 import { loadPostgres } from '@scs/client/postgres';
 import { failureOf } from '@scs/client/testing/stubs.ts';
+import type { TaskStatus } from '@scs/protocol/resources';
 import { vaultNames } from '@scs/protocol/testing/genesis.ts';
 import { anOffer, registerCommand } from '@scs/protocol/testing/statements.ts';
 import type { World } from '@scs/protocol/testing/world.ts';
 import { costOf } from '../applied-task.ts';
 import type { QuestionRecord, Step } from '../records.ts';
+import { REJECTED, RUNNING } from '../testing/fake-masters.ts';
 import { setUp, taskOf, TERMS } from '../testing/served-masters.ts';
 import { anAppliedTask, SUM } from '../testing/test-signer.ts';
 import { formerTasksOf } from './former.ts';
@@ -45,13 +47,15 @@ const aTaskToEdit = async () => {
   const begin = async (epsilon: string, spec: object, change: Partial<Step> = {}): Promise<Step> => {
     const task = anAppliedTask({ ...TERMS, privacy: { ...TERMS.privacy, epsilon }, ...spec });
     const question = { ...record, id: String(records.length).repeat(16), ...costOf(task) };
+    served.slot = { ...vaults };
     const step = { ...(await masters.sign(task, question, formerTasksOf(question, records))), ...change };
     served.objects.put(taskOf(step));
     served.nowMs += 1000;
     records.push({ ...question, steps: [step] });
     return step;
   };
-  return { served, masters, vaults, ask, begin, filesOf };
+  const complete = (step: Step) => served.complete(step, { prepare });
+  return { served, masters, vaults, ask, begin, complete, filesOf };
 };
 
 test.each([COUNT, SUM])('each raise of the budget buys the difference, and the Secret has all: $sql', async (spec) => {
@@ -113,6 +117,41 @@ test.each<[string, object, Partial<Step>]>([
   await begin('0.9', spec, outcome);
   const steps = await ask('0.5', COUNT);
   expect(rhoOf([...before, ...steps])).toBeCloseTo(0.5 ** 2 / 2, 3);
+});
+
+test.each([COUNT, SUM])('a raise waits for the Task that is under way, and then adds to it: $sql', async (spec) => {
+  const { ask, begin, complete } = await aTaskToEdit();
+  const first = await begin('0.3', spec);
+  expect(await failureOf(() => ask('0.5', spec))).toMatch(`WaitingForEarlierRun: task/${first.name} `);
+  await complete(first);
+  expect(rhoOf([first, ...(await ask('0.5', spec))])).toBeCloseTo(0.5 ** 2 / 2, 3);
+});
+
+test('a second raise waits for the first, and the Secret has all three', async () => {
+  const { ask, begin, complete } = await aTaskToEdit();
+  const before = [...(await ask('0.3', COUNT)), await begin('0.4', COUNT)];
+  expect(await failureOf(() => ask('0.5', COUNT))).toMatch(/^WaitingForEarlierRun/);
+  await complete(before[1]!);
+  const [last] = await ask('0.5', COUNT);
+  expect(rhoOf([...before, last!])).toBeCloseTo(0.5 ** 2 / 2, 3);
+  expect(last!.addsTo!.map(({ name }) => name)).toEqual(before.map(({ name }) => name));
+});
+
+test('a raise says so if the Task under way waits for owners, because that may rightly take days', async () => {
+  const { ask, begin, served } = await aTaskToEdit();
+  served.objects.put({ ...taskOf(await begin('0.3', COUNT)), status: { reason: 'WaitingForOwners' } });
+  expect(await failureOf(() => ask('0.5', COUNT))).toMatch(/^WaitingForOwners/);
+});
+
+test.each<[string, string, object, TaskStatus]>([
+  ['a lower budget', '0.2', COUNT, RUNNING],
+  ['a comment', '0.5', { sql: `${COUNT.sql} -- again` }, RUNNING],
+  ['another usage', '0.5', { ...COUNT, usage: 'analytics' }, RUNNING],
+  ['a raise after a rejection', '0.5', COUNT, REJECTED],
+])('%s waits for no earlier Task', async (_, epsilon, spec, status) => {
+  const { ask, begin, served } = await aTaskToEdit();
+  served.objects.put({ ...taskOf(await begin('0.3', COUNT)), status });
+  expect(await ask(epsilon, spec)).toMatchObject([{ epsilon }]);
 });
 
 test('a raise waits while the API server fails to show the earlier result', async () => {
