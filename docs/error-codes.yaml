@@ -161,6 +161,9 @@ topics:
       WaitingForGroup:
         cause: The masters' cluster shows the signer no catalogue, or no Vault for the Task.
         fix: Check that the masters and the Vaults run, and that the signer's user may read Domains.
+      WaitingForEarlierRun:
+        cause: You have raised the budget while a signed Task with the earlier budget is under way.
+        fix: Wait. Once that Task has its result, the signer buys only the difference.
       Computing:
         cause: The statement's own computing takes more than five seconds. The signer serves other Tasks meanwhile.
         fix: Wait. It ends with the next step, or with [ComputeLimitExceeded](#computelimitexceeded).

@@ -31,6 +31,7 @@ test.each<[string, object | undefined, string | undefined]>([
   ["waits for the day's limit", shown('Reconciling', 'DailyLimitReached'), 'budget'],
   ['waits for held budget', shown('Reconciling', 'BudgetHeldBack'), 'budget'],
   ['runs', shown('Reconciling', 'WaitingForVaults', { state: 'resolving' }), 'run'],
+  ['waits for its earlier run', shown('Reconciling', 'WaitingForEarlierRun'), 'run'],
   ['waits for owners', shown('Reconciling', 'WaitingForOwners', { state: 'accepted' }), undefined],
   ['is under review', shown('Reconciling', 'UnderReview', { state: 'challenged' }), undefined],
   ['trains', shown('Reconciling', 'RoundRunning', { state: 'dispatched', training: {} }), undefined],

@@ -21,6 +21,7 @@ const awaitedBy = (task: AppliedTask): Awaited | undefined => {
   if (isShownStalled(task)) return 'person';
   if (BUDGET_REASONS.has(reason)) return 'budget';
   if (reason === 'WaitingForOwners' || state === 'challenged') return undefined;
+  if (reason === 'WaitingForEarlierRun') return 'run';
   if (!RUNNING_STATES.has(state)) return 'turn';
   return training ? undefined : 'run';
 };

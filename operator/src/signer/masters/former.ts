@@ -4,8 +4,9 @@ import { ignoring, ScsError } from '@scs/client/core';
 import { addsToOf } from '@scs/client/sql';
 import type { TaskProof } from '@scs/client/tasks';
 import type { Task } from '@scs/protocol/resources';
+import { Delay } from '../applied-task.ts';
 import type { QuestionRecord, Step } from '../records.ts';
-import { isWrongProof, verifiedProof, type GroupClient, type SignedName } from './group.ts';
+import { findSigned, hasFailed, isWrongProof, verifiedProof, type GroupClient, type SignedName } from './group.ts';
 
 export interface FormerTask extends SignedName {
   readonly proof: TaskProof;
@@ -31,28 +32,42 @@ export const formerTasksOf = (question: QuestionRecord, records: readonly Questi
   return last && (schedule ?? last.schedule) === undefined ? tasksOf(last) : [];
 };
 
-/** Leaves out the candidates without a result. An outage says nothing of a result, and must not cost a whole budget. */
-const withResults = async (group: GroupClient, candidates: readonly SignedName[]): Promise<FormerTask[]> => {
+/** A wait for owners keeps its reason, so that no alert fires for it. */
+export const waitingFor = ({ metadata, status }: Task): Delay =>
+  new Delay(
+    status?.reason === 'WaitingForOwners' ? 'WaitingForOwners' : 'WaitingForEarlierRun',
+    `task/${metadata.name} is under way with the earlier budget. Once it has its result, the signer buys the difference. ${status?.message ?? ''}`.trimEnd(),
+  );
+
+/**
+ * The candidates with a verified result, and those that may still get one. Throws ScsError in an outage, which says
+ * nothing of a result and must not cost a whole budget.
+ */
+export const readCandidates = async (
+  group: GroupClient,
+  candidates: readonly SignedName[],
+): Promise<{ former: FormerTask[]; running: Task[] }> => {
   const former: FormerTask[] = [];
+  const running: Task[] = [];
   for (const task of candidates)
     try {
+      const signed = await findSigned(group, task);
+      if (signed && !signed.status?.result && !hasFailed(signed)) {
+        running.push(signed);
+        continue;
+      }
       const proof = await verifiedProof(group, task);
-      if (await isWrongProof(group, proof)) return [];
+      if (await isWrongProof(group, proof)) return { former: [], running: [] };
       former.push({ ...task, proof });
     } catch (error) {
       if (!(error instanceof ScsError) || isOutage(error)) throw error;
     }
-  return former;
+  return { former, running };
 };
 
-/** A new run takes what it can use of the `candidates`. A run that has begun keeps those of its first step. Throws ScsError. */
-export const verifiedFormer = async (
-  group: GroupClient,
-  { steps: [first] }: QuestionRecord,
-  candidates: readonly SignedName[],
-): Promise<FormerTask[]> => {
-  if (!first) return withResults(group, candidates);
-  const verified = (first.former ?? []).map(async (task) => ({ ...task, proof: await verifiedProof(group, task) }));
+/** A run that has begun keeps the former Tasks of its first step. Throws ScsError. */
+export const recordedFormer = async (group: GroupClient, { former = [] }: Step): Promise<FormerTask[]> => {
+  const verified = former.map(async (task) => ({ ...task, proof: await verifiedProof(group, task) }));
   return (await Promise.all(verified).catch(ignoring('SignedTaskGone'))) ?? [];
 };
 

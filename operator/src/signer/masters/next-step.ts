@@ -17,7 +17,7 @@ import { holdsPart, messageIn, notesIn, PLAN_CHANGED, rethrowIn, trimmedAnswer, 
 import { warningsAmong } from './answer.ts';
 import { outsideWindow } from '../outside-window.ts';
 import { ASK_AGAIN, Delay, type AppliedTask } from '../applied-task.ts';
-import { addedToBy, signedNamesOf, verifiedFormer, type FormerTask } from './former.ts';
+import { addedToBy, readCandidates, recordedFormer, signedNamesOf, waitingFor, type FormerTask } from './former.ts';
 import { isWrongProof, verifiedProof, type GroupClient, type SignedName } from './group.ts';
 import { budgetOfQuote, readBudget, withAwaited } from './budget.ts';
 import { lenderOf, type Lender } from './lender.ts';
@@ -281,15 +281,19 @@ const plannedStep = async (
   }
 };
 
-/** The former Tasks that the run adds to. Its first step decides that, by the quote of a wholly new answer. */
+/**
+ * The former Tasks that the run adds to. Its first step decides that, by the quote of a wholly new answer. Throws Delay
+ * while one of them is under way, because a raise would otherwise be paid whole on top of it.
+ */
 const formerOf = async (
   group: GroupClient,
   applied: AppliedTask,
   question: QuestionRecord,
   candidates: readonly SignedName[],
 ): Promise<FormerTask[]> => {
-  const former = await verifiedFormer(group, question, candidates);
-  if (former.length === 0 || question.steps.length > 0) return former;
+  if (question.steps[0]) return recordedFormer(group, question.steps[0]);
+  const { former, running } = await readCandidates(group, candidates);
+  if (former.length + running.length === 0) return [];
   const planning: Planning = { question, proofs: [], signedAtMs: group.clock.now(), notes: [] };
   // The difference may fit into a budget that a new answer would exceed.
   await signNext(group, applied, planning).catch((error: unknown) => {
@@ -298,7 +302,10 @@ const formerOf = async (
   if (!planning.quote) return [];
   const { catalogue } = await rulesInForce(group.settings, group.genesis);
   const proofs = former.map(({ proof }) => proof);
-  return (await raisesBudget(planning.quote, proofs, keysOf(group.settings), catalogue)) ? former : [];
+  const keys = keysOf(group.settings);
+  if (running[0] && (await raisesBudget(planning.quote, proofs, keys, catalogue, running)))
+    throw waitingFor(running[0]);
+  return (await raisesBudget(planning.quote, proofs, keys, catalogue)) ? former : [];
 };
 
 /** Signs the question's next Task, and neither records nor sends it. Throws ScsError. */

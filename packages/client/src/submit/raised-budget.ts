@@ -1,6 +1,7 @@
 /** Lets a manifest whose budget was raised add to the Tasks that it had before the edit (docs/design/signer.md). */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { parseEpsilon, rhoFor } from '@scs/protocol/core';
+import type { Task } from '@scs/protocol/resources';
 import { tablesOf } from '@scs/protocol/sql';
 import { total } from '@scs/statistics/numbers';
 import { readPublicFile } from '../keys/key-folder.ts';
@@ -17,23 +18,25 @@ const LEAST_RAISE = 1.02;
 
 /**
  * Whether the quote asks the very text of the `earlier` Tasks, on the same data, and names a larger budget than they
- * took. Any other edit is the way to get a wholly new answer.
+ * took. Any other edit is the way to get a wholly new answer. The `running` Tasks count too, but their data are unknown.
  */
 export const raisesBudget = async (
   { preparation, quoteContext }: Quote & Partial<ReportQuote>,
   earlier: readonly TaskProof[],
   keys: string,
   catalogue: Catalogue,
+  running: readonly Task[] = [],
 ): Promise<boolean> => {
   if (!preparation) return false;
   const { report, budgetRequest, parts } = preparation;
-  const paid = total(earlier.map(({ task }) => rhoFor(parseEpsilon(task.spec.privacy.epsilon))));
+  const tasks = [...earlier.map(({ task }) => task), ...running];
+  const paid = total(tasks.map(({ spec }) => rhoFor(parseEpsilon(spec.privacy.epsilon))));
   if (parts || budgetRequest.target || budgetRequest.rho < LEAST_RAISE * paid) return false;
   const submitter = await readPublicFile(keys);
+  if (tasks.some((task) => task.spec.sql !== report.source.text || !hasSameTerms(task, submitter, quoteContext)))
+    return false;
   for (const proof of earlier) {
-    const { task } = proof;
-    if (task.spec.sql !== report.source.text || !hasSameTerms(task, submitter, quoteContext)) return false;
-    const opened = openedOf(task, await openProof(proof, keys));
+    const opened = openedOf(proof.task, await openProof(proof, keys));
     const isValid = isStillValid(opened, quoteContext, tablesOf(catalogue));
     if (!isValid || !isOfSameData(opened.release, quoteContext.vaults)) return false;
   }

@@ -746,6 +746,7 @@ export type ErrorCode =
   | 'WaitingForAttestation'
   | 'WaitingForBatch'
   | 'WaitingForChain'
+  | 'WaitingForEarlierRun'
   | 'WaitingForEnclaves'
   | 'WaitingForEpochEnd'
   | 'WaitingForGroup'
