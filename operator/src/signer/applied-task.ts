@@ -4,7 +4,7 @@ import { parseWithSchema, ScsError } from '@scs/client/core';
 import { canonicalSpec, questionId } from '@scs/client/submit';
 import type { Task } from '@scs/protocol/resources';
 import { isRecord } from '../kube/errors.ts';
-import { formerlyHashed, withFormerQuorum } from './legacy/former-ids.ts';
+import { formerlyHashed } from './legacy/former-ids.ts';
 
 /** The client checks the spec when it plans it. */
 export type AppliedTask = Omit<Task, 'spec'> & { readonly spec: Readonly<Record<string, unknown>> };
@@ -13,6 +13,7 @@ interface Identity extends WrittenCost {
   readonly id: string;
   readonly meaning?: string | undefined;
   readonly name: string;
+  readonly namesFormerQuorum?: boolean | undefined;
 }
 
 const hashOf = ({ metadata }: AppliedTask, spec: object): string =>
@@ -24,8 +25,7 @@ const withoutTiming = ({ spec }: AppliedTask): AppliedTask['spec'] => ({
   ...spec,
   schedule: undefined,
   timeZone: undefined,
-  // Setting a lifetime for past runs must not pay for a new one.
-  ...(spec['schedule'] !== undefined && { ttlSecondsAfterFinished: undefined }),
+  ttlSecondsAfterFinished: undefined,
 });
 
 /** The id leaves out all that changes no answer. */
@@ -34,13 +34,16 @@ export const idOf = (task: AppliedTask): string =>
 
 /** Returns a test for the records of the Task's question. */
 export const recognizerOf = (task: AppliedTask): ((record: Identity) => boolean) => {
-  // A record of release 10 has the second. Without it, the upgrade would pay for the question again.
-  const ids = [idOf(task), idOf({ ...task, spec: withFormerQuorum(task.spec) })];
-  const hasFormerId = (record: Identity): boolean =>
-    formerlyHashed(withoutTiming(task), record.maxFee).some((spec) => hashOf(task, spec) === record.id);
-  return (record) =>
-    record.name === task.metadata.name &&
-    (ids.some((id) => id === record.id || id === record.meaning) || hasFormerId(record));
+  const id = idOf(task);
+  const untimed = withoutTiming(task);
+  // Releases 8 to 10 hashed the lifetime too.
+  const specs = [untimed, { ...untimed, ttlSecondsAfterFinished: task.spec['ttlSecondsAfterFinished'] }];
+  return (record) => {
+    const isOwn = (one: string): boolean => one === record.id || one === record.meaning;
+    const hasFormerId = (spec: AppliedTask['spec']): boolean =>
+      formerlyHashed(spec, record).some((hashed) => isOwn(hashOf(task, hashed)));
+    return record.name === task.metadata.name && (isOwn(id) || specs.some(hasFormerId));
+  };
 };
 
 export const timingOf = ({ spec }: AppliedTask): { schedule: string | undefined; timeZone: string | undefined } => ({

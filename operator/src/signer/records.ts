@@ -141,6 +141,8 @@ const QuestionRecord = WrittenCost.extend({
   id: z.string(),
   /** The id that the question has today, if `id` is a former one. */
   meaning: z.string().optional(),
+  /** Set while the spec has `quorum: 2`. A spec without it is then another question, despite the former default. */
+  namesFormerQuorum: z.boolean().optional(),
   namespace: z.string(),
   name: z.string(),
   /** The applied Task. This is absent once that Task is deleted. */
