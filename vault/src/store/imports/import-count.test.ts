@@ -15,6 +15,7 @@ import { purchasesOf } from '../../testing/a-loading-vault.ts';
 import { DOMAIN } from '../../testing/a-store.ts';
 import { importSources } from '../../testing/import-sources.ts';
 import { aRestorableStore } from '../../testing/restorable-store.ts';
+import { recordsTable } from '../database/schema.ts';
 
 const quiet = (): void => undefined;
 const EXPORT = Source.parse({ name: 'export', domain: DOMAIN, format: 'csv', path: 'all.csv', whole: true });
@@ -137,4 +138,28 @@ test.each([
   await vault.ask();
   await vault.poll(source);
   expect([...counts, await vault.offered()]).toEqual([1, 2, 3, 3]);
+});
+
+// Counting a refusal would hide nothing, because answers lack the other people's rows too.
+test('one row holds back its file, the later ones and the count, until the owner has corrected it', async () => {
+  const source = Source.parse({ name: 'nightly', domain: DOMAIN, format: 'csv', path: 'nights/' });
+  const vault = await aVault();
+  const folder = join(vault.volume.importFolder, 'nights');
+  await mkdir(folder);
+  await vault.import(...OTHERS);
+  const deliver = async (name: string, lines: readonly string[]) => {
+    await writeFile(join(folder, name), `${lines.join('\n')}\n`);
+    await vault.poll(source);
+  };
+  const records = () =>
+    vault.volume.store.database.read((sql) => sql.bigint(`SELECT count(*) FROM ${recordsTable(DOMAIN)}`));
+  const before = await records();
+
+  await vault.ask();
+  await expect(deliver('1.csv', [...purchasesOf(['eve']), `${ANNS_ROW},a cell too many`])).rejects.toThrow('1.csv');
+  await expect(deliver('2.csv', purchasesOf(['fay']))).rejects.toThrow('1.csv');
+  expect([await vault.offered(), await records()]).toEqual([0, before]);
+
+  await deliver('1.csv', purchasesOf(['eve', 'ann']));
+  expect([await vault.offered(), await records()]).toEqual([1, before + 3n]);
 });
