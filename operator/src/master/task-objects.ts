@@ -5,7 +5,14 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { encodeCanonical, NEWEST_PROTOCOL, OLDEST_SERVED_PROTOCOL } from '@scs/protocol/core';
 import { Command, MAX_TASK_BYTES, type State } from '@scs/protocol/log';
-import { isUnsigned, SUBMITTED_BY, TaskSpec, type Task, type TaskStatus } from '@scs/protocol/resources';
+import {
+  isUnsigned,
+  QUESTION_LABEL,
+  SUBMITTED_BY,
+  TaskSpec,
+  type Task,
+  type TaskStatus,
+} from '@scs/protocol/resources';
 import { isTerminal } from '@scs/protocol/rules';
 import type { Clock, Logger } from '@scs/runtime';
 import type { z } from 'zod';
@@ -34,6 +41,10 @@ export interface ObservedTask {
  * the signer may write its status.
  */
 export const isLeftToSigner = ({ spec }: TaskObject): boolean => spec !== undefined && isUnsigned(spec);
+
+/** Whether a signer has signed the Task, as a run of one that was applied. */
+export const isSignersRun = (object: TaskObject | undefined): boolean =>
+  object?.metadata.labels?.[QUESTION_LABEL] !== undefined;
 
 export const senderOf = ({ metadata: { namespace = '', annotations } }: TaskObject): Sender => ({
   namespace,

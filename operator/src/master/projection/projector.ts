@@ -7,7 +7,6 @@
  * key's object. Finished tasks leave the work queue, and wait in the cheaper `ResyncQueue`.
  */
 import type { Genesis } from '@scs/protocol/governance';
-import { QUESTION_LABEL } from '@scs/protocol/resources';
 import { isTerminal, policyOf } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
 import type { Logger } from '@scs/runtime';
@@ -18,7 +17,7 @@ import { createWorkQueue, type QueueObserver, type Requeue, type WorkQueue } fro
 import type { ArchiveBatches } from '../forgetting/archive-batches.ts';
 import { Backlog } from '../log/backlog.ts';
 import type { Log } from '../log/log.ts';
-import type { TaskObject, TaskObjects } from '../task-objects.ts';
+import { isSignersRun, type TaskObject, type TaskObjects } from '../task-objects.ts';
 import {
   clusterKinds,
   objectsOfKey,
@@ -183,17 +182,15 @@ export class Projector {
   }
   #enqueueTask(uid: string): void {
     this.#resync.delete(`task/${uid}`);
-    const stepsMs = this.#isOfSigner(uid) ? SIGNER_STEPS_MS : STEPS_MS;
+    const stepsMs = isSignersRun(this.#options.tasks().byUid(uid)) ? SIGNER_STEPS_MS : STEPS_MS;
     this.#queue.addAfter(`task/${uid}`, this.#writeDelayMs(this.#isUrgent(uid) ? 0 : stepsMs));
-  }
-  #isOfSigner(uid: string): boolean {
-    return this.#options.tasks().byUid(uid)?.metadata.labels?.[QUESTION_LABEL] !== undefined;
   }
   /** Returns whether the task's start, result or end is waiting to be shown. */
   #isUrgent(uid: string): boolean {
     const record = this.#options.log.state().get('task', uid);
-    const shown = this.#options.tasks().byUid(uid)?.status;
-    if (!record || (!shown?.state && !this.#isOfSigner(uid))) return true;
+    const object = this.#options.tasks().byUid(uid);
+    const shown = object?.status;
+    if (!record || (!shown?.state && !isSignersRun(object))) return true;
     const hasUnshownResult = record.sealedResult !== undefined && !shown?.result;
     return isTerminal(record.state) || hasUnshownResult;
   }

@@ -4,14 +4,14 @@
  * is the parent of its rounds, which run as Tasks of their own.
  */
 import type { Policy } from '@scs/protocol/governance';
-import { API_VERSION, QUESTION_LABEL, type TaskStatus } from '@scs/protocol/resources';
+import { API_VERSION, type TaskStatus } from '@scs/protocol/resources';
 import { isTerminal } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
 import { ignoring } from '../../kube/errors.ts';
 import { scpKind } from '../../kube/kinds.ts';
 import type { Requeue } from '../../kube/work-queue.ts';
 import type { Log } from '../log/log.ts';
-import { parseTaskObject, whyUnjudged, type TaskObject } from '../task-objects.ts';
+import { isSignersRun, parseTaskObject, whyUnjudged, type TaskObject } from '../task-objects.ts';
 import type { Sender } from '../sender-limits.ts';
 import { withBudgetReturn } from './budget-return.ts';
 import type { ConditionReason } from './conditions.ts';
@@ -88,7 +88,7 @@ export class TaskReconciler {
     const record = log.state().get('task', uid);
     if (!object || object.metadata.deletionTimestamp !== undefined) return this.#reconcileDeleted(uid, record);
     if (record && isTerminal(record.state)) this.#ofSigners.delete(uid);
-    else if (object.metadata.labels?.[QUESTION_LABEL] !== undefined) this.#ofSigners.add(uid);
+    else if (isSignersRun(object)) this.#ofSigners.add(uid);
     if (!record) return this.#explainUnadmitted(object);
     // Each step returns the time after which it must run again, if it must.
     const resultMs = await this.#reconcileResultAndStatus(object, record);
@@ -135,7 +135,7 @@ export class TaskReconciler {
     const { log } = this.#options;
     const shownRecord = withBudgetReturn(record, log.state(), this.#options.policy(record.policyVersion));
     // A round lacks the labels of its training, which may be a signer's.
-    const isOfSigner = object.metadata.labels?.[QUESTION_LABEL] !== undefined || record.spec.round?.number === 1;
+    const isOfSigner = isSignersRun(object) || record.spec.round?.number === 1;
     let status = withShownTimes(taskStatus(shownRecord, log.leaf(`task/${record.uid}`), isOfSigner), object.status);
     const isWaiting = !status.result && !isTerminal(record.state);
     let obstacle = isWaiting && this.#options.isReadOnly?.() ? READ_ONLY : undefined;
@@ -198,7 +198,7 @@ export class TaskReconciler {
       if (TRANSIENT_STATES.has(state) && state !== status.state) continue;
       const hasFailed = state === 'rejected' || state === 'timed_out';
       const isWarning = hasFailed || state === 'challenged';
-      if (!isWarning && object.metadata.labels?.[QUESTION_LABEL] !== undefined) continue;
+      if (!isWarning && isSignersRun(object)) continue;
       this.#options.events.record({
         regarding: { ...object, apiVersion: API_VERSION, kind: 'Task' },
         type: isWarning ? 'Warning' : 'Normal',
