@@ -14,7 +14,16 @@ import { trialSources } from './trial-console.ts';
 
 vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 const folder = mkdtempSync(join(tmpdir(), 'scs-trial-console-'));
-const SETTINGS = { now: () => new Date('2027-01-05'), variable: () => undefined } as unknown as ConsoleSettings;
+const SETTINGS: ConsoleSettings = {
+  now: () => new Date('2027-01-05'),
+  text: () => undefined,
+  variable: () => undefined,
+  flag: () => false,
+  out: () => undefined,
+  err: () => undefined,
+  signal: new AbortController().signal,
+  opensBrowser: false,
+};
 let records: FileRecords;
 let api: RoutesOf<SqlApi>;
 

@@ -9,15 +9,16 @@ import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import type { KubeObject } from '../../kube/objects.ts';
 import { MemoryCluster } from '../../kube/testing/memory-cluster.ts';
+import type { TaskObject } from '../task-objects.ts';
 import { Projector, type ProjectorOptions } from './projector.ts';
 
-/** The primary's log has the Task `running`, and lacks the Task `new`. */
-const catchingUp = (labels = {}) => {
+/** The master's log has the Task `running`, and lacks the Task `new`. */
+const catchingUp = (labels = {}, { isPrimary = true, random = 0 } = {}) => {
   const world = World.ready();
   const tasks = ['running', 'new'].map((name) => aTask().named(name).signed(world.genesis));
   world.runTo(world.submit(tasks[0]!), 'dispatched');
   const creationTimestamp = new Date(world.time).toISOString();
-  const objects = new Map(
+  const objects = new Map<string, TaskObject>(
     tasks.map(({ uid, namespace, name, user, spec }) => [
       uid,
       {
@@ -37,7 +38,7 @@ const catchingUp = (labels = {}) => {
   const clock = fakeClock(world.time + 10_000);
   const parts: Partial<Record<keyof ProjectorOptions, unknown>> = {
     cluster,
-    log: { state: () => world.state, leaf: () => undefined, isPrimary: () => true, onDecided: () => () => {} },
+    log: { state: () => world.state, leaf: () => undefined, isPrimary: () => isPrimary, onDecided: () => () => {} },
     tasks: () => ({ byUid: (uid: string) => objects.get(uid), uids: () => objects.keys() }),
     archiveBatches: { mayHaveForgotten: () => false },
     events: { record: () => {} },
@@ -45,6 +46,7 @@ const catchingUp = (labels = {}) => {
     genesisDigest: world.genesisDigest,
     committee: committeeOf(world.genesis),
     clock,
+    random: () => random,
     logger: silent,
     isCurrent: () => standing.isCurrent,
     isReadOnly: () => standing.isReadOnly,
@@ -64,7 +66,7 @@ const catchingUp = (labels = {}) => {
   /** Whether the running Task has a status so long after its change. */
   const isShownAfter = async (ms: number) => {
     standing.isCurrent = true;
-    projector.taskChanged({ type: 'added', object: objects.get(tasks[0]!.uid)! } as never);
+    projector.taskChanged({ type: 'added', object: objects.get(tasks[0]!.uid)! });
     clock.advance(ms);
     await turn();
     return 'Task/running' in written;
@@ -80,6 +82,19 @@ test.each([
   const { isShownAfter } = catchingUp(labels);
   await turn();
   expect(await isShownAfter(ms)).toBe(isShown);
+});
+
+test.each([
+  [{}, 0, 4_000],
+  [{}, 0.5, 6_000],
+  [{ [QUESTION_LABEL]: 'id' }, 0, 7_000],
+])('N6: a follower waits its own time after that of the primary: %j, %d, %i ms', async (labels, random, ms) => {
+  const isShownAfter = async (waitMs: number) => {
+    const follower = catchingUp(labels, { isPrimary: false, random });
+    await turn();
+    return follower.isShownAfter(waitMs);
+  };
+  expect([await isShownAfter(ms - 1), await isShownAfter(ms)]).toEqual([false, true]);
 });
 
 test('it holds all writes, and makes them once it has caught up', async () => {
