@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { NEWEST_PROTOCOL } from '@scs/protocol/version';
 import { repository } from '../../../tools/release/artefact.ts';
 import { approveAll, askFirstQuestions, assertStoredAnswersFree, renewApprovals, runStudy } from './approvals.ts';
-import { deliverConsents } from './consents.ts';
+import { deliverConsents, untilAlder } from './consents.ts';
 import { upgradePlugin } from './old-plugin.ts';
 import { EARLIER } from './old-release.ts';
 import { as, completedTasks, enact, eventually, operate, retireOldEnclaves, upgradeMasters } from './operator.ts';
@@ -23,6 +23,20 @@ const listOpenTasks = (): Promise<string> => {
 const pause = async (): Promise<void> => {
   await completedTasks();
   assert.equal(await listOpenTasks(), '');
+};
+
+/** That release's example reads one file of consents, which would stop the upgraded Vault. */
+const followDoctor = async (): Promise<void> => {
+  const isNamed = async (): Promise<boolean> =>
+    (await as('alder', 'kubectl symphony doctor -n alder 2>&1 || true')).includes('single-file-consents');
+  assert.ok(await isNamed());
+  await as(
+    'alder',
+    `sed -i 's/path: consents.csv/&\\n      whole: true/' alder/example.yaml alder/vault.yaml
+    kubectl apply -f alder/vault.yaml`,
+  );
+  await untilAlder('the changed source', () => true);
+  assert.ok(!(await isNamed()));
 };
 
 const EARLY = 'during-the-pause';
@@ -46,6 +60,7 @@ const steps = ({ checkout, plugin, measurement }: Releases): readonly Step[] => 
   [`questions under ${EARLIER.name}`, () => askFirst().then(askFirstQuestions)],
   ['no Task is open', pause],
   ['the new plugin', () => upgradePlugin(plugin)],
+  ['alder takes the step that doctor names', followDoctor],
   ['helm upgrade scs', upgradeMasters],
   ['the vote for the new enclaves', () => enact('enclaves', `--allow ${measurement}`)],
   ['helm upgrade scs-enterprise, twice', () => upgradeHospitals(measurement)],
