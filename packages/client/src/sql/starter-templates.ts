@@ -194,6 +194,7 @@ const lift = (need: Need, names: Names): string[] => {
   const someCampaign = need('someCampaign');
   const amount = need('amount');
   const { advice, span, condition } = liftWindow(names, `p.${need('day')}`);
+  // Without the test of the identifier, plain SQL would add one member for all who have none.
   return [
     `${advice}
 -- Name a campaign from which people were held out at random. Without any, there is no row.
@@ -202,7 +203,7 @@ const lift = (need: Need, names: Names): string[] => {
 WITH member AS (
   SELECT ${id}, bool_and(${arm} = ${heldOut}) AS held_out, min(${contactDay}) AS contacted
   FROM ${contacts}
-  WHERE ${campaign} = ${someCampaign} AND ${arm} IS NOT NULL
+  WHERE ${campaign} = ${someCampaign} AND ${arm} IS NOT NULL AND ${id} IS NOT NULL
   GROUP BY 1
 ), person AS (
   SELECT m.${id}, held_out, least(count(p.${id}), 1) AS bought, coalesce(sum(p.${amount}), 0) AS spent
