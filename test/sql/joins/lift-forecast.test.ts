@@ -141,3 +141,17 @@ describe('of 20,000 members, a fifth are held out, and the retailer knows 5,000'
     expect(liftsOf(await campaigns.quote(LIFT, { budget: 10 }, runner))).toEqual([]);
   });
 });
+
+test("the forecast of a join's decimals has the user's terms and units", async () => {
+  const errorsOf = async (value: string, bounds: AskOptions['bounds']) => {
+    const [forecast] = (await campaigns.quote(liftOf(value), { budget: 1, bounds })).forecasts;
+    return forecast!.columns[0]!.sums;
+  };
+  const [, ...ofCents] = await errorsOf('spent', { 'sum(spent)': 5000 });
+  expect(await errorsOf('spent * 0.01', { 'sum(spent * 0.01)': 50 })).toMatchObject([
+    { label: 'count(DISTINCT email)', bound: 1 },
+    { label: 'sum(spent * 0.01)', bound: 50, halfWidth: expect.closeTo(ofCents[0]!.halfWidth! / 100) },
+    { label: 'sum((spent * 0.01)^2)', bound: 2500, halfWidth: expect.closeTo(ofCents[1]!.halfWidth! / 100 ** 2) },
+  ]);
+  expect(ofCents.map(({ label }) => label)).toEqual(['sum(spent)', 'sum(spent^2)']);
+});

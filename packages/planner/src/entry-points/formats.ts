@@ -50,4 +50,4 @@ export {
   type WithLimit,
 } from '../formats/presentation.ts';
 export { isListed, placesOfCell, type KeyDependency } from '../formats/key-dependencies.ts';
-export { factorOf, withoutFactor, writtenLabel } from '../formats/written-label.ts';
+export { factorOf, withoutFactor, withParentheses, writtenLabel } from '../formats/written-label.ts';

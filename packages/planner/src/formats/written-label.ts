@@ -15,6 +15,10 @@ export const withoutFactor = (label: string, factor: number): string =>
         Number(digits) === factor || Number(digits) ** 2 === factor ? '' : text,
       );
 
+/** A plan labels the squares of a + b as sum(a + b^2), which reads like another sum. */
+export const withParentheses = (label: string, scale: PresentedSum['scale']): string =>
+  scale === 'square' ? label.replace(/^sum\((?!\(.*\)\^2)(.* [-+*/%] .*)\^2\)/, 'sum(($1)^2)') : label;
+
 const valuesFactor = (measures: readonly PresentedMeasure[], index: number): number => {
   const scaled = measures.find(({ sums, divisor }) => divisor !== undefined && sums.includes(index));
   // A variance is in squared units.

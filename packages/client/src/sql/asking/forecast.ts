@@ -4,9 +4,10 @@
  */
 import { advisingNote, distinctNotes, MORE_BUDGET, noteOf, prefixedNote, rhoFor, type Note } from '@scs/protocol/core';
 import { Z95 } from '@scs/statistics/numbers';
-import { withoutMiddles, writtenLabel } from '@scs/planner/formats';
+import { factorOf, withoutMiddles, withParentheses, writtenLabel } from '@scs/planner/formats';
 import {
   isMeasured,
+  type Measure,
   type OutputColumn,
   type PlannedStatement,
   type PrivateAggregate,
@@ -140,6 +141,20 @@ const sizeWarnings = (budget: AggregateBudget, preparation: Preparation, populat
 const labelOf = ({ label, isCentred, maxNorm }: PrivateSum, bound = 0): string =>
   isCentred && bound < maxNorm ? `centred ${withoutMiddles(label)}` : label;
 
+/** A join adds up sum(price) as sum(price * 100), whose error would seem a hundred times too large. */
+const asWritten = (error: ExpectedError, sum: PrivateSum, index: number, measure: Measure): ExpectedError => {
+  const factor = factorOf([measure], index, sum.scale);
+  // The middle of a centred sum is scaled too, so its label omits it.
+  const label = writtenLabel(factor === 1 ? error.label : labelOf(sum), [measure], index);
+  const { bound, halfWidth } = error;
+  return {
+    ...error,
+    label: withParentheses(label, sum.scale),
+    bound: bound && bound / factor,
+    halfWidth: halfWidth && halfWidth / factor,
+  };
+};
+
 const inPercent = (error: number | undefined): Pick<ExpectedError, 'percent'> =>
   error !== undefined && Number.isFinite(error) ? { percent: Number((100 * error).toPrecision(2)) } : {};
 
@@ -206,9 +221,11 @@ const columnForecast = (
     const aggregate = aggregates.find((one) => one.block === block);
     if (!aggregate) return [];
     const stored = preparation.reused.get(aggregate.key);
-    if (stored) return errorsOfStored(aggregate, stored, measure.sums);
+    const written = (error: ExpectedError, i: number): ExpectedError =>
+      asWritten(error, aggregate.sums[measure.sums[i]!]!, measure.sums[i]!, measure);
+    if (stored) return errorsOfStored(aggregate, stored, measure.sums).map(written);
     const errorsBySum = errorsOfAsked(aggregate, budgets.get(aggregate.key)!, preparation);
-    return measure.sums.map((index) => errorsBySum[index]!);
+    return measure.sums.map((index) => errorsBySum[index]!).map(written);
   });
   const isSum = direct && measures.length === 1 && ['count', 'sum'].includes(measures[0]!.measure.statistic.kind);
   return { name, isSum, sums: distinctErrors(errors) };

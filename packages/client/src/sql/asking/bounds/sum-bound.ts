@@ -26,6 +26,7 @@ import {
   recentred,
   weighted,
   withoutFactor,
+  withParentheses,
   type Moments,
   type ValueRange,
 } from '@scs/planner/formats';
@@ -370,7 +371,9 @@ const nameableSums = (aggregate: PrivateAggregate, columns: PlannedStatement['co
     const factor = factorOf(aggregate.block.measures, index, scale);
     const written = withoutFactor(label, factor);
     const asPlanned = { key, label: written, names, factor: 1 };
-    return written === label ? [asPlanned] : [asPlanned, { key, label: written, names: [normalised(written)], factor }];
+    const shown = withParentheses(written, scale);
+    const asShown = { key, label: written, names: [written, shown].map(normalised), factor };
+    return shown === label ? [asPlanned] : [asPlanned, asShown];
   });
 
 const unknownSumError = (name: string, candidates: readonly NameableSum[]): UsageError => {
