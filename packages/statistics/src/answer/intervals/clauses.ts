@@ -5,6 +5,7 @@
  */
 import { remembered } from '@scs/protocol/core';
 import { as, findAll, functionName, lastName, outputName, walk, type Postgres } from '@scs/planner/postgres';
+import { comparisonsIn, type Comparisons } from './comparisons.ts';
 import { conditionsIn, unfilteredTexts } from './filters.ts';
 
 type Test<Of> = (of: Of) => boolean;
@@ -16,6 +17,8 @@ export interface Clauses {
   readonly isPlace: Test<string>;
   /** A mean, an extreme or a spread of cells. */
   readonly isSummary: Test<string>;
+  /** A count or a sum of cells, which is no window. */
+  readonly isTotal: Test<string>;
   /** Whether it can be negative although none of its measures can. */
   readonly changesSign: Test<string>;
   /** Whether the post-processing calls sum() or avg() anywhere. */
@@ -26,12 +29,16 @@ export interface Clauses {
   readonly combinesRows: boolean;
   /** A window, an aggregate or a subquery. It misses a column that is renamed by its place. */
   readonly readsOtherRows: Test<string>;
+  /** The same, but it holds for any column where some are renamed by their place. */
+  readonly mayReadOtherRows: Test<string>;
   /** Whether it picks other rows by their place, as lag() and a moving average do. */
   readonly readsNeighbours: Test<string>;
   /** Whether a condition on noised numbers, or on other rows, chooses rows. */
   readonly isFiltered: boolean;
   /** Gives a text of the post-processing with fewer such conditions, and then with none. */
   readonly unfiltered: (sql: string) => readonly string[];
+  /** Leaves out the comparisons of ranks, which always let the same number of rows pass. */
+  readonly comparisons: (sql: string, parameters: number) => Comparisons;
 }
 
 const RANKS = /^(rank|dense_rank|row_number|percent_rank|cume_dist|ntile)$/;
@@ -122,6 +129,7 @@ export const clausesOf = (sql: string, postgres: Postgres): Clauses => {
   const isNoised = computedBy(tree, (node) => reads(node, isMeasure));
   const isKeyOrConstant = (name: string): boolean => renamesColumns(tree) || !(isMeasure(name) || isNoised(name));
   const spanning = namesComputedBy(tree, (node) => spansRows(node, postgres));
+  const ranks = namesComputedBy(tree, (node) => calls(node, RANKS));
   const mayVary = (condition: unknown): boolean =>
     spansRows(condition, postgres) ||
     reads(condition, (name) => isMeasure(name) || isNoised(name) || spanning.has(name));
@@ -129,13 +137,19 @@ export const clausesOf = (sql: string, postgres: Postgres): Clauses => {
     isRank,
     isPlace: (name) => isPlace(tree, name),
     isSummary: computedBy(tree, (node) => calls(node, SUMMARIES)),
+    isTotal: computedBy(tree, (node) =>
+      findAll('FuncCall', node).some((call) => !call.over && /^(count|sum)$/.test(functionName(call))),
+    ),
     changesSign: computedBy(tree, (node) => mayTurnNegative(node) || reads(node, isKeyOrConstant)),
     addsCells: calls(tree, /^(sum|avg)$/),
     isTopList: isTopList(tree, isRank),
     combinesRows: spansRows(tree, postgres) || findAll('JoinExpr', tree).length > 0,
     readsOtherRows: (name) => spanning.has(name),
+    mayReadOtherRows: computedBy(tree, (node) => spansRows(node, postgres)),
     readsNeighbours: computedBy(tree, (node) => calls(node, NEIGHBOURS) || hasMovingFrame(node, tree)),
     isFiltered: conditionsIn(tree).some(mayVary),
     unfiltered: remembered((text: string) => unfilteredTexts(text, mayVary, postgres)),
+    comparisons: (text, parameters) =>
+      comparisonsIn(text, parameters, (node) => mayVary(node) && !reads(node, (name) => ranks.has(name)), postgres),
   };
 };

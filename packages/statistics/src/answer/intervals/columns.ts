@@ -14,9 +14,10 @@ import type { PrintableColumn, PrintableMeasure } from '../printable.ts';
 import { rangeOf, type NoisedValue } from '../estimate/statistics.ts';
 import type { Bias } from '../sums.ts';
 import { BOTH_SIDES } from './bias.ts';
+import { valuesByCloseCalls } from './close-calls.ts';
 import type { HiddenRows } from './hidden-rows.ts';
 import { isBiased, outweighs } from './marks.ts';
-import { nearestPossible, NOT_NEGATIVE, widened } from './possible.ts';
+import { nearestPossible, NOT_NEGATIVE, plusOrMinus, widened } from './possible.ts';
 import { computedBiases, correlationFactors, shiftsByBias, shiftsByRivals } from './probes.ts';
 import { intervalAround, simulate, wideningFor, type Evaluation } from './simulation.ts';
 
@@ -156,6 +157,7 @@ export const computedValues = (
 ): ((column: number, mayBeBiased: boolean, mayBeClipped?: boolean) => ColumnReader) => {
   const { statement, columns, cells, clauses } = evaluation;
   const drawsAt = lazily(simulate, evaluation);
+  const closeCallsAt = lazily(valuesByCloseCalls, evaluation);
   const correlationFactorAt = lazily(correlationFactors, evaluation);
   const rivalShiftsAt = lazily(shiftsByRivals, evaluation);
   const biasShiftsAt = lazily(shiftsByBias, evaluation);
@@ -167,13 +169,16 @@ export const computedValues = (
     const mayWithhold = isStrict && summarisesFewCells(evaluation, columns[column]!);
     const range = isStrict ? rangeOfComputed(evaluation, columns[column]!) : UNBOUNDED;
     const readsNeighbours = clauses.readsNeighbours(columns[column]!.name);
+    const mayCountCells = isStrict && clauses.mayReadOtherRows(columns[column]!.name);
     // A few people beyond the bound can put a suppressed cell first.
     const hasAnyRival = hidden && mayBeClipped && clauses.isRank(columns[column]!.name);
     return (text, row) => {
       // Rivals are extreme numbers put into the suppressed cells. If they move this value, it
       // depends on those cells.
       if (mayWithhold && rivalShiftsAt(row, column).some(Boolean)) return WITHHELD;
-      const ofNoise = intervalAround(Number(text), drawsAt(row, column), widening * correlationFactorAt(row, column));
+      const ofDraws = intervalAround(Number(text), drawsAt(row, column), widening * correlationFactorAt(row, column));
+      const ofCloseCalls = mayCountCells ? closeCallsAt(row, column) : [];
+      const ofNoise = spanOf([ofDraws, ...ofCloseCalls.map((value) => plusOrMinus(value, 0))]);
       // An interval could cover a suppressed neighbour, but the number would be another row's.
       const besideNeighbours = readsNeighbours ? hidden?.textsBesideOnePerson(row, column) : undefined;
       if (besideNeighbours?.some((other) => isOutside(other, ofNoise))) return WITHHELD;

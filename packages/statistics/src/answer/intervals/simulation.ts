@@ -62,17 +62,19 @@ interface Input {
   readonly cells: CellsByBlock;
   readonly draw?: number | undefined;
   readonly choosesAgain?: boolean;
+  /** The further parameters of `Comparisons.withOutcomes`. */
+  readonly outcomes?: readonly string[];
 }
 
 /** Other numbers can make the statement fail, as by a negative root. It then gives undefined. */
 export const rowsOver = (
   { statement, postgres }: Evaluation,
   sql: string,
-  { cells, draw, choosesAgain }: Input,
+  { cells, draw, choosesAgain, outcomes = [] }: Input,
 ): readonly Row[] | undefined => {
   try {
     const parameters = statement.blocks.map((block) => cellsJson(block, cells.get(block)!, draw, choosesAgain));
-    return postgres.query(sql, parameters).rows;
+    return postgres.query(sql, [...parameters, ...outcomes]).rows;
   } catch (error) {
     if (!(error instanceof PostgresError)) throw error;
     return undefined;
@@ -107,7 +109,7 @@ export interface Followed {
  * values come from the text without filters, provided that this text gives the shown value too.
  */
 export const follower = (
-  evaluation: Evaluation,
+  evaluation: Evaluation & Input,
   sql: string,
   match: Matcher = underOtherNumbers,
 ): ((input: Input) => Followed) => {
