@@ -45,7 +45,7 @@ const EARLY = 'during-the-pause';
 const voteWhileOneWaits = async (): Promise<void> => {
   const voteOnceItWaits = async (): Promise<void> => {
     await eventually('the question to wait for the vote', async () => {
-      const task = await as('institute', `kubectl get task/${EARLY} --ignore-not-found -o json`);
+      const task = await operate(`kubectl get -n analysts task/${EARLY} --ignore-not-found -o json`);
       return task.includes('WaitingForProtocol');
     });
     assert.match(await listOpenTasks(), new RegExp(EARLY));
