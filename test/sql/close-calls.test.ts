@@ -35,6 +35,7 @@ test.each([
   ['SELECT count(*) FROM shops WHERE n <> 200 AND shop > (SELECT min(shop) FROM shops)', [5]],
   ['SELECT (SELECT count(*) FROM (SELECT n - lag(n) OVER (ORDER BY shop) AS gain FROM shops) g WHERE gain > 2)', [1]],
   ['SELECT count(*) FROM shops a JOIN shops b ON a.n > b.n + 2', [150]],
+  ['SELECT count(*), sum(n) FROM shops GROUP BY floor(n / 202.0) ORDER BY floor(n / 202.0)', [30, 6000]],
 ])('the intervals of %s hold %j', async (select, truths) => {
   const runs = await intervalsOf(select, RUNS);
   expect(runs[0]).toHaveLength(truths.length);
@@ -47,6 +48,23 @@ test('a limit that is far from all cells widens nothing', async () => {
   const [byKey] = await intervalsOf(`${totals} WHERE shop >= 's30'`);
   expect(await intervalsOf(`${totals} WHERE n > 400`)).toEqual([[{ low: 5, high: 5 }, ...byKey!]]);
 });
+
+test.each(['n / 202', 'floor(n / 202.0)', 'width_bucket(n, 0, 808, 4) - 1'])(
+  'the lowest bucket of %s holds its 30 cells',
+  async (bucket) => {
+    const text = `WITH shops AS (${CELLS}), sized AS (SELECT ${bucket} AS size FROM shops)
+      SELECT size, count(*) FROM sized GROUP BY size ORDER BY size`;
+    const { drawn } = await trial.read({ text, name: 'It' }, { budget: 10, seed: '1', runs: RUNS }, ({ statements }) =>
+      statements[0]!.result.rows.map((row) => row[1]!.interval!),
+    );
+    expect(drawn.filter(([lowest]) => lowest!.high < 30).length).toBeLessThanOrEqual(0.05 * RUNS);
+  },
+);
+
+test('buckets whose edges are far from all cells have exact counts', async () =>
+  expect(await intervalsOf('SELECT count(*) FROM shops GROUP BY n / 400 ORDER BY n / 400')).toEqual([
+    [{ low: 30, high: 30 }],
+  ]));
 
 test('only the cells near a limit are in doubt', async () =>
   expect(await intervalsOf('SELECT count(*) FROM shops WHERE n > 600')).toMatchObject([[{ low: 0, high: 5 }]]));

@@ -19,6 +19,8 @@ export interface Clauses {
   readonly isSummary: Test<string>;
   /** A count or a sum of cells, which is no window. */
   readonly isTotal: Test<string>;
+  /** Whether rows are grouped by a noised number, such as n / 100. A CASE or a comparison does not count. */
+  readonly hasBuckets: boolean;
   /** Whether it can be negative although none of its measures can. */
   readonly changesSign: Test<string>;
   /** Whether the post-processing calls sum() or avg() anywhere. */
@@ -123,6 +125,15 @@ const isTopList = (tree: unknown, isRank: Test<string>): boolean => {
   return isCut || reads(conditions, isRank) || calls(conditions, /^(min|max)$/);
 };
 
+/** The expressions of GROUP BY, also those that it names by their place. */
+const groupKeysIn = (tree: unknown): unknown[] =>
+  findAll('SelectStmt', tree).flatMap(({ groupClause = [], targetList = [] }) =>
+    groupClause.map((key) => targetList[(as('A_Const', key)?.ival?.ival ?? 0) - 1] ?? key),
+  );
+
+const compares = (node: unknown): boolean =>
+  findAll('A_Expr', node).some(({ name }) => /^([<=>]+|(NOT )?BETWEEN)$/.test(lastName(name)));
+
 export const clausesOf = (sql: string, postgres: Postgres): Clauses => {
   const tree = postgres.parse(sql);
   const isRank = computedBy(tree, (node) => calls(node, RANKS));
@@ -130,6 +141,9 @@ export const clausesOf = (sql: string, postgres: Postgres): Clauses => {
   const isKeyOrConstant = (name: string): boolean => renamesColumns(tree) || !(isMeasure(name) || isNoised(name));
   const spanning = namesComputedBy(tree, (node) => spansRows(node, postgres));
   const ranks = namesComputedBy(tree, (node) => calls(node, RANKS));
+  const compared = namesComputedBy(tree, compares);
+  const isBucket = (key: unknown): boolean =>
+    !compares(key) && reads(key, (name) => (isMeasure(name) || isNoised(name)) && !compared.has(name));
   const mayVary = (condition: unknown): boolean =>
     spansRows(condition, postgres) ||
     reads(condition, (name) => isMeasure(name) || isNoised(name) || spanning.has(name));
@@ -140,6 +154,7 @@ export const clausesOf = (sql: string, postgres: Postgres): Clauses => {
     isTotal: computedBy(tree, (node) =>
       findAll('FuncCall', node).some((call) => !call.over && /^(count|sum)$/.test(functionName(call))),
     ),
+    hasBuckets: groupKeysIn(tree).some(isBucket),
     changesSign: computedBy(tree, (node) => mayTurnNegative(node) || reads(node, isKeyOrConstant)),
     addsCells: calls(tree, /^(sum|avg)$/),
     isTopList: isTopList(tree, isRank),

@@ -14,6 +14,7 @@ import type { PrintableColumn, PrintableMeasure } from '../printable.ts';
 import { rangeOf, type NoisedValue } from '../estimate/statistics.ts';
 import type { Bias } from '../sums.ts';
 import { BOTH_SIDES } from './bias.ts';
+import { shiftsByBuckets } from './buckets.ts';
 import { valuesByCloseCalls } from './close-calls.ts';
 import type { HiddenRows } from './hidden-rows.ts';
 import { isBiased, outweighs } from './marks.ts';
@@ -158,6 +159,7 @@ export const computedValues = (
   const { statement, columns, cells, clauses } = evaluation;
   const drawsAt = lazily(simulate, evaluation);
   const closeCallsAt = lazily(valuesByCloseCalls, evaluation);
+  const bucketShiftsAt = lazily(shiftsByBuckets, evaluation);
   const correlationFactorAt = lazily(correlationFactors, evaluation);
   const rivalShiftsAt = lazily(shiftsByRivals, evaluation);
   const biasShiftsAt = lazily(shiftsByBias, evaluation);
@@ -170,6 +172,7 @@ export const computedValues = (
     const range = isStrict ? rangeOfComputed(evaluation, columns[column]!) : UNBOUNDED;
     const readsNeighbours = clauses.readsNeighbours(columns[column]!.name);
     const mayCountCells = isStrict && clauses.mayReadOtherRows(columns[column]!.name);
+    const isOfBuckets = isStrict && clauses.hasBuckets && clauses.isTotal(columns[column]!.name);
     // A few people beyond the bound can put a suppressed cell first.
     const hasAnyRival = hidden && mayBeClipped && clauses.isRank(columns[column]!.name);
     return (text, row) => {
@@ -178,7 +181,8 @@ export const computedValues = (
       if (mayWithhold && rivalShiftsAt(row, column).some(Boolean)) return WITHHELD;
       const ofDraws = intervalAround(Number(text), drawsAt(row, column), widening * correlationFactorAt(row, column));
       const ofCloseCalls = mayCountCells ? closeCallsAt(row, column) : [];
-      const ofNoise = spanOf([ofDraws, ...ofCloseCalls.map((value) => plusOrMinus(value, 0))]);
+      const ofBuckets = isOfBuckets ? widened(ofDraws, bucketShiftsAt(row, column)) : ofDraws;
+      const ofNoise = spanOf([ofBuckets, ...ofCloseCalls.map((value) => plusOrMinus(value, 0))]);
       // An interval could cover a suppressed neighbour, but the number would be another row's.
       const besideNeighbours = readsNeighbours ? hidden?.textsBesideOnePerson(row, column) : undefined;
       if (besideNeighbours?.some((other) => isOutside(other, ofNoise))) return WITHHELD;
