@@ -113,6 +113,14 @@ test.each([
   expect(out).not.toContain('Which column names the person?');
 });
 
+test('the advice for a mapping of consents works', async () => {
+  const args = ['table', 'check', await put('crm.csv', 'MRN,Consent,At\n3004,yes,2025-05-06T10:00:00Z\n')];
+  const mapping = "{ subject: MRN, usages: [{ usage: analytics }], state: Consent, granted: ['yes'], time: [At] }";
+  const { err } = await symphony([...args, '--consents', '--mapping', mapping]);
+  const advised = /mapping to ([^.]+)/.exec(err)![1]!.split(' ');
+  expect(await symphony([...args, ...advised, mapping])).toMatchObject({ code: 0, err: '' });
+});
+
 test("a table file's only table needs no --table, also beside the tables of a group", async () => {
   const genesis = await put('genesis.bin', Buffer.from(encodeGenesis(aGenesis())));
   const table = await put('ward.yaml', 'table: ward.stay\ncolumns: { urgent: boolean }');

@@ -159,7 +159,7 @@ exit code is 1 if a Vault would refuse the file.`,
       throw new UsageError('--output is for a file of records.');
     if (invocation.texts('mapping').length > 0 && (isConsentFile || source))
       throw new UsageError(
-        '--mapping guides the proposal for a file of records. Give a whole mapping to --source alone.',
+        `--mapping guides the proposal for a file of records. Leave it out, and give the whole mapping to ${isConsentFile ? '--consents --source' : '--source'}.`,
       );
     if (isConsentFile) await checkConsents(invocation, source);
     else await checkRecords(invocation, source);
