@@ -62,6 +62,14 @@ test('the example gives a pilot under the policy for a study, and all that its m
 });
 
 test.each([
+  [{}, /bucket into site.yaml.*values.yaml -f site.yaml\n/s],
+  [{ chain: DEVNET, loadBalancers: true }, /sourceRanges into site.yaml.*values.yaml -f site.yaml\n/s],
+  [{ chain: DEVNET }, /values.yaml\n/],
+])('the Helm command for %j reads site.yaml if the chart demands values of the site', async (change, steps) =>
+  expect((await found(change)).out).toMatch(steps),
+);
+
+test.each([
   [{ stakes: STAKES }, 91 * 86_400_000],
   [{ stakes: STAKES, dividends: { payout: '7d' } }, 7 * 86_400_000],
   [{ stakes: { ...STAKES, producer: 1 } }, undefined],

@@ -197,13 +197,17 @@ const printNextSteps = ({ out }: Invocation, folder: GroupFolder, group: GroupFi
     out(
       `Send ${FUNDS_TO_PUBLISH} to the publisher, ${genesis.chain.contract}, once "group publish" has built the contracts.`,
     );
-  if (group.profile !== 'simulation' && group.chain?.network !== 'devnet')
-    out("Helm also needs masters.archive.bucket for the masters' backup: see docs/operate/backups.md.");
+  const needsBucket = group.profile !== 'simulation' && group.chain?.network !== 'devnet';
+  if (needsBucket)
+    out("Write masters.archive.bucket into site.yaml, for the masters' backup: see docs/operate/backups.md.");
   if (group.loadBalancers)
-    out('Helm also needs masters.loadBalancers.sourceRanges, to say who may connect: see docs/operate/clusters.md.');
+    out(
+      'Write masters.loadBalancers.sourceRanges into site.yaml, to say who may connect: see docs/operate/clusters.md.',
+    );
+  const siteValues = needsBucket || group.loadBalancers ? ' -f site.yaml' : '';
   out(`Keep a copy of ${folder.at('keys')} offline. Then install the masters, with another -f for any values of your own:
   kubectl apply --server-side -f ${shellWord(folder.at('secrets.yaml'))}
-  helm upgrade --install scs scs-${VERSION}.tgz -n ${SYSTEM_NAMESPACE} -f ${shellWord(folder.at('values.yaml'))}
+  helm upgrade --install scs scs-${VERSION}.tgz -n ${SYSTEM_NAMESPACE} -f ${shellWord(folder.at('values.yaml'))}${siteValues}
   ${publishes ? 'kubectl symphony group publish' : AWAIT_MASTERS}`);
 };
 
