@@ -450,6 +450,7 @@ topics:
           Lower epsilon, or wait. The message says when the budget comes back, or that only two masters can bring it
           back. Each repetition of a query spends budget, because noise would average out otherwise. Spending by a
           submitter's enterprise counts against the submitter's share too.
+          If the message names your share in a Vault, its owner can raise `budgetPercent`.
       AccuracyUnreachable:
         cause: |-
           The plugin refused a question, because the budget that it may take can't buy the accuracy of `--within`, or

@@ -10,8 +10,9 @@ import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import type { PublishedSlot } from '../kube/objects.ts';
 import { termsOf } from '../sql/asking/budget-request.ts';
-import { quoteContextOf, type PublishedOffers } from '../sql/asking/quote-context.ts';
+import { quoteContextOf, spendingObstacle, type PublishedOffers } from '../sql/asking/quote-context.ts';
 import { submitterFolder } from '../testing/settled-task.ts';
+import { stub } from '../testing/stubs.ts';
 import type { OwnRule } from './own-rules.ts';
 import { withOwnRules } from './ruled-quote.ts';
 import { withOwnColumns } from './ruled-table.ts';
@@ -73,6 +74,16 @@ test.each<[Rules, number, number]>([
   [[{ budgetPercent: 1 }, {}], 1, 0.47],
 ])('under %j, a quorum of %i has rho %d left', async (rules, quorum, leftRho) => {
   expect(await quoteUnder(rules, quorum)).toMatchObject({ leftRho, ruleWarnings: [] });
+});
+
+test.each<[Rules, number, RegExp]>([
+  [[{ budgetPercent: 20 }, { budgetPercent: 1 }], 2, /your share in shop\/v1, which the owner/],
+  [[{ budgetPercent: 1 }, { budgetPercent: 2 }], 2, /your share in shop\/v0, shop\/v1, which/],
+  [[{ budgetPercent: 1 }, {}], 1, /comes back\.$/],
+  [[{ budgetPercent: 100 }, {}], 2, /comes back\.$/],
+])('under %j and a quorum of %i, a lack of budget names an owner only for its limit', async (rules, quorum, said) => {
+  const obstacle = spendingObstacle(stub({ rho: 1, price: 0n }), await quoteUnder(rules, quorum));
+  expect(obstacle).toMatchObject({ code: 'BudgetExhausted', message: expect.stringMatching(said) });
 });
 
 test('a rule that refuses is an obstacle if the quorum needs its Vault, and else a warning', async () => {

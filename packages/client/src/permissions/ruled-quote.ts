@@ -5,7 +5,7 @@
  * of date, so a missing approval only gives a warning here, and the Vault decides.
  */
 import { identifierName } from '@scs/protocol/catalogue';
-import { asRho, noteOf, type Note, type Rho } from '@scs/protocol/core';
+import { asRho, noteOf, type Note } from '@scs/protocol/core';
 import { DEFAULT_WAIT_DAYS } from '@scs/protocol/resources';
 import { ruleRefusal, standingOf, type ColumnRead, type Question } from '@scs/protocol/rules';
 import {
@@ -21,7 +21,7 @@ import {
 import { nextToAsk, type Report } from '@scs/planner';
 import { ScsError } from '../errors.ts';
 import type { Setting } from '../sql/asking/bounds/sum-bound.ts';
-import { domainObject, type PublishedOffers, type QuoteContext } from '../sql/asking/quote-context.ts';
+import { domainObject, type Balance, type PublishedOffers, type QuoteContext } from '../sql/asking/quote-context.ts';
 import { inOneLine } from '../one-line.ts';
 import { ownRulesIn, type OwnRule } from './own-rules.ts';
 import { renewalAdvice } from './renewal.ts';
@@ -133,7 +133,7 @@ const budgetsLeft = async (
   tables: readonly Table[],
   { terms }: QuoteContext,
   kube: PublishedOffers,
-): Promise<Rho[]> => {
+): Promise<Balance[]> => {
   if (rules.every(({ rule }) => rule.budgetPercent === undefined)) return [];
   const odometers = (
     await Promise.all(tables.map(async (table) => (await kube.odometers(domainObject(table))) ?? []))
@@ -143,7 +143,7 @@ const budgetsLeft = async (
     if (!odometer || budgetPercent === undefined) return [];
     const taken = Number(odometer.actors.find(({ actor }) => actor === terms.submitter)?.taken ?? 0);
     const allowedMicroRho = Math.floor((Number(odometer.limit) * budgetPercent) / 100);
-    return [asRho(Math.max(0, allowedMicroRho - taken))];
+    return [{ vault, rho: asRho(Math.max(0, allowedMicroRho - taken)) }];
   });
 };
 
@@ -191,12 +191,13 @@ export const withRulesOn = async (
 
   // The quorum can do without this many Vaults, whether they refuse or have the least budget.
   const spareVaults = vaults.length - quorum;
-  const ascendingBudgets = (await budgetsLeft(rules, asked.tables, context, kube)).toSorted((a, b) => a - b);
+  const ascendingBudgets = (await budgetsLeft(rules, asked.tables, context, kube)).toSorted((a, b) => a.rho - b.rho);
   const ruleObstacle = refusalObstacle(refusals, spareVaults);
   return {
     ...context,
     setting: settingUnder(rules, context.setting),
-    leftRho: Math.min(context.leftRho, ascendingBudgets[spareVaults] ?? Infinity),
+    leftRho: Math.min(context.leftRho, ascendingBudgets[spareVaults]?.rho ?? Infinity),
+    ruleBalances: ascendingBudgets.filter(({ rho }) => rho < context.leftRho),
     ruleObstacle,
     ruleWarnings: ruleObstacle ? [] : [...refusals.map(({ note }) => note), ...approvalNotes, ...supplyNotes],
   };

@@ -14,7 +14,7 @@ import { statedPeople } from '../cohort/expected.ts';
 import { ScsError } from '../errors.ts';
 import { vaultNamesOf, type FitQuote } from '../fit/quote.ts';
 import type { BudgetRequest } from '../sql/asking/preparation.ts';
-import { leftOutWarnings, peopleOf, type QuoteContext } from '../sql/asking/quote-context.ts';
+import { leftOutWarnings, ownersLimitRemark, peopleOf, type QuoteContext } from '../sql/asking/quote-context.ts';
 import type { ReportQuote } from '../sql/asking/quote.ts';
 import { plannedRequests } from '../sql/asking/tasks.ts';
 import { inMicroRho, inPercent, unitsOf, type BudgetUnits } from './budget.ts';
@@ -270,7 +270,9 @@ const remainingBudgetObstacle = (
   const needed = microRhoOf(orders);
   if (needed <= left) return undefined;
   const leftRoundedDown = Math.floor(10 * inPercent(left, units)) / 10;
-  const message = `The steps need ${percentText(inPercent(needed, units))} of ${budgetName(orders[0]?.context.policy)}, and ${leftRoundedDown}% is left. Ask for less, or wait until budget comes back.`;
+  const tightest = answerable.find(({ context }) => asMicroRho(context.leftRho) === left);
+  const remark = tightest ? ownersLimitRemark(tightest.context) : '';
+  const message = `The steps need ${percentText(inPercent(needed, units))} of ${budgetName(orders[0]?.context.policy)}, and ${leftRoundedDown}% is left. Ask for less, or wait until budget comes back.${remark}`;
   return errorAt(file, ['budget'], new ScsError('BudgetExhausted', message));
 };
 

@@ -81,7 +81,7 @@ export interface Terms {
   readonly affiliation?: string | undefined;
 }
 
-interface Balance {
+export interface Balance {
   readonly vault: string;
   readonly rho: Rho;
 }
@@ -117,6 +117,8 @@ export interface QuoteContext {
   readonly leftRho: Rho;
   /** The same for each Vault, the largest first. */
   readonly balances?: readonly Balance[];
+  /** What is left under each owner's rule that leaves less than the policy does. */
+  readonly ruleBalances?: readonly Balance[];
   /** The most rho that one Task may cost. */
   readonly taskRho: Rho;
   /** Set if the Vaults' rules for this submitter leave no quorum. */
@@ -401,6 +403,14 @@ const quorumError = ({ unable }: VaultAvailability, { vaults, quorum, terms }: Q
   return new ScsError('QuorumUnreachable', msg`${fault} ${advice}`);
 };
 
+/** Names the Vaults whose owners set the limit, because no vote of the group would raise it. */
+export const ownersLimitRemark = ({ ruleBalances = [], leftRho }: QuoteContext): string => {
+  const vaults = ruleBalances.filter(({ rho }) => rho === leftRho).map(({ vault }) => vault);
+  return vaults.length > 0
+    ? ` The limit is your share in ${vaults.join(', ')}, which the owner can raise (budgetPercent).`
+    : '';
+};
+
 const budgetError = (rho: Rho, quoteContext: QuoteContext): ScsError => {
   // This rounds down to a tenth of a percent, so that the advised budget is really left.
   const percentLeft = Math.floor((1000 * quoteContext.leftRho) / quoteContext.epochRho) / 10;
@@ -411,7 +421,7 @@ const budgetError = (rho: Rho, quoteContext: QuoteContext): ScsError => {
   const instead = percentLeft > 0 ? msg`${less}, or wait` : 'Wait';
   return new ScsError(
     'BudgetExhausted',
-    msg`This takes ${shareOfBudget(rho, quoteContext)}, and ${percentLeft}% is left. ${instead} until budget comes back.`,
+    msg`This takes ${shareOfBudget(rho, quoteContext)}, and ${percentLeft}% is left. ${instead} until budget comes back.${ownersLimitRemark(quoteContext)}`,
   );
 };
 
