@@ -5,7 +5,7 @@
 import type { Policy } from '@scs/protocol/governance';
 import type { Table } from '@scs/protocol/sql';
 import { askCluster, connect, findGenesis, isOffline, rulesInForce, type RulesInForce } from '@scs/client/cluster';
-import { keysIfGiven } from '@scs/client/core';
+import { keysIfGiven, ScsError } from '@scs/client/core';
 import { domainObject, shownTable, withOwnColumns, type ShownTable } from '@scs/client/sql';
 import { catalogueOption } from '../genesis/catalogue-file.ts';
 import type { Invocation } from '../shell/command.ts';
@@ -15,12 +15,19 @@ interface CatalogueInUse extends Pick<RulesInForce, 'catalogue' | 'isCurrent' | 
   readonly policy?: Policy;
 }
 
+/** Returns the rules in force in the user's group. Throws ScsError. */
+export const rulesOfGroup = async (invocation: Invocation): Promise<RulesInForce> =>
+  rulesInForce(invocation, (await findGenesis(invocation, () => connect(invocation))).genesis);
+
+const adviseTableFile = (cause: unknown): never => {
+  if (!(cause instanceof ScsError) || !['KubeconfigMissing', 'GenesisMissing'].includes(cause.code)) throw cause;
+  throw cause.reword(`${cause.message} Without a group, give a table file with --catalogue FILE.`);
+};
+
 /** Returns the catalogue of --catalogue, or else the rules in force. Throws ScsError. */
 export const catalogueInUse = async (invocation: Invocation<'catalogue'>): Promise<CatalogueInUse> => {
-  const inForce = async () =>
-    rulesInForce(invocation, (await findGenesis(invocation, () => connect(invocation))).genesis);
-  const catalogue = await catalogueOption(invocation, async () => (await inForce()).catalogue);
-  return catalogue ? { catalogue, isCurrent: true } : inForce();
+  const catalogue = await catalogueOption(invocation, async () => (await rulesOfGroup(invocation)).catalogue);
+  return catalogue ? { catalogue, isCurrent: true } : rulesOfGroup(invocation).catch(adviseTableFile);
 };
 
 export const withVaults = async (invocation: Invocation, table: Table, inUse: CatalogueInUse): Promise<ShownTable> => {

@@ -33,9 +33,9 @@ const describedTables = async ({ text }: Invocation<'catalogue' | 'identifier'>)
 };
 
 /** Returns the catalogue and the policy of the user's group. */
-const groupRules = async (invocation: Invocation<'catalogue'>) => {
-  const { catalogueInUse } = await import('../sql/catalogue-in-use.ts');
-  return catalogueInUse(invocation).catch((cause: unknown) => {
+const groupRules = async (invocation: Invocation) => {
+  const { rulesOfGroup } = await import('../sql/catalogue-in-use.ts');
+  return rulesOfGroup(invocation).catch((cause: unknown) => {
     throw cause instanceof ScsError ? new ScsError(cause.code, `${NO_GROUP} ${cause.message}`) : cause;
   });
 };

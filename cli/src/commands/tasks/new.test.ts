@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { encodeGenesis } from '@scs/protocol/governance';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { starters } from '../../task/starter-task.ts';
@@ -57,6 +57,12 @@ test('without a cluster it writes placeholders, and says so', async () => {
   const { code, out, err } = await symphony(['new', 'mean', 'spend', '-n', 'no', '--kubeconfig', '/no/cluster']);
   expect([code, err]).toEqual([0, expect.stringContaining('Replace the words in capitals')]);
   expect(out).toMatch(/name: spend\n {2}namespace: "no"\n.*sum\(NUMBER\)/s);
+});
+
+test.each(['cohort', 'study'])('without a group, new %s points to --catalogue', async (kind) => {
+  vi.stubEnv('KUBECONFIG', '/no/cluster');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect((await symphony(['new', kind])).err).toContain('--catalogue FILE. (KubeconfigMissing)');
 });
 
 test.each([
