@@ -174,7 +174,7 @@ test('the owner sees counts and the rows that were left out, and the log sees ne
   expect(refused.status).toContain('its updates and deletions');
   expect(refused.said + JSON.stringify(log.lines)).not.toContain('storing');
   const accepted = await readAccepting('change-log:op');
-  expect(accepted.said).toMatch(/storing 1 rows.*left out: 1 rows, first row 2.*done: 1 rows/s);
+  expect(accepted.said).toMatch(/storing 1 rows.*left out: 1 row, first row 2.*done: 1 rows/s);
   const logged = JSON.stringify(log.lines);
   expect(logged).toMatch(/a.csv: reading the file.*FileInDoubt.*storing rows.*a.csv: done: rows/);
   expect(logged).not.toMatch(/\d|left out/);

@@ -136,7 +136,7 @@ test('C4: a grant of before the erasure counts no more, in whatever file; one of
     rows: 1n,
     unmatched: [{ column: 'time', reason: 'Erased', rows: '1', firstRow: '1' }],
   });
-  expect(lines).toContain('left out: 1 rows, first row 1: column time: Erased');
+  expect(lines).toContain('left out: 1 row, first row 1: column time: Erased');
   expect(await charged('t1')).toEqual(['bob']);
   await store.release('t1');
   await say(`ann,marketing,granted,${later(1)}\n`);

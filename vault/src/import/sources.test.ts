@@ -114,12 +114,12 @@ test('a mapping renames, parses, translates; what does not map is counted by col
     { subject: 'cem', day: '2017-03-02', what: 'coffee', units: -4n },
   ]);
   expect(lines.slice(-7)).toEqual([
-    'a.csv: left out: 1 rows, first row 3: column household: Missing',
-    'a.csv: left out: 1 rows, first row 4: column when: OutOfRange',
-    `a.csv: left out: 1 rows, first row 5: column group "of' goods: ValueUnknown`,
-    'a.csv: left out: 1 rows, first row 6: column units: TypeInvalid',
-    'a.csv: left out: 1 rows, first row 7: column units: OutOfRange',
-    'a.csv: left out: 1 rows that came before',
+    'a.csv: left out: 1 row, first row 3: column household: Missing',
+    'a.csv: left out: 1 row, first row 4: column when: OutOfRange',
+    `a.csv: left out: 1 row, first row 5: column group "of' goods: ValueUnknown`,
+    'a.csv: left out: 1 row, first row 6: column units: TypeInvalid',
+    'a.csv: left out: 1 row, first row 7: column units: OutOfRange',
+    'a.csv: left out: 1 row that came before',
     'a.csv: done: 3 rows',
   ]);
   const [report] = await importReports(store);

@@ -103,14 +103,15 @@ const recordImported = async (sql: Sql, { kind }: ImportRequest, seen: SeenFile,
 const tellNotes = (notes: readonly ImportNote[], progress: Progress): void => {
   for (const note of notes) saySentence(progress, sentence`note: ${note}`);
 };
+const rowsText = (rows: number | bigint): string => (Number(rows) === 1 ? '1 row' : `${rows} rows`);
 /**
  * Reports an import's result. Only the owner may see which rows were left out, so those lines are
  * not marked for the log.
  */
 const tellResult = (done: ImportResult, progress: Progress): void => {
   for (const { column, reason, rows, firstRow } of done.unmatched)
-    progress(`left out: ${rows} rows, first row ${firstRow}: column ${column}: ${reason}`);
-  if (done.duplicates > 0n) progress(`left out: ${done.duplicates} rows that came before`);
+    progress(`left out: ${rowsText(rows)}, first row ${firstRow}: column ${column}: ${reason}`);
+  if (done.duplicates > 0n) progress(`left out: ${rowsText(done.duplicates)} that came before`);
   if (done.replaced > 0n) saySentence(progress, sentence`replaced: ${done.replaced} records`);
   if (done.deleted > 0n) saySentence(progress, sentence`deleted: ${done.deleted} records`);
   if (done.fresh) saySentence(progress, sentence`done: ${done.rows} rows`);
