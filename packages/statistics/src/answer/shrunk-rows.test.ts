@@ -111,6 +111,20 @@ test.each([
   ['the last decades', DECADES, [4, 5], true],
   ['a month between others', SERIES, [0, 5], undefined],
   ['the last ward', `SELECT ward, ${N} FROM visit GROUP BY 1`, [5], undefined],
+  ['the first months by name', `SELECT to_char(day, 'YYYY-MM'), ${N} ${YEAR} GROUP BY 1`, [0, 1], true],
+  ...[
+    'CASE WHEN age >= 57 THEN 57 WHEN age >= 50 THEN 50 ELSE 0 END',
+    '10 * CASE WHEN age >= 57 THEN 2 WHEN age >= 50 THEN 1 ELSE 0 END',
+    "CASE ward WHEN 'a' THEN 1 WHEN 'b' THEN 2 ELSE 3 END",
+    "CASE WHEN extract(month FROM day) < 3 THEN 'a' ELSE 'b' END",
+    'extract(month FROM day) > 1',
+    'greatest(age / 10, 2)',
+  ].map((key): [string, string, number[], undefined] => [
+    `the first rows of ${key}`,
+    `SELECT ${key}, ${N} ${YEAR} GROUP BY 1`,
+    [0],
+    undefined,
+  ]),
   ['all decades', DECADES, [0, 1, 2, 3, 4, 5], undefined],
 ])('%s are told from a gap, or taken for one', (_, text, hidden, expected) =>
   expect(resultOf(text, (cell) => (hidden.includes(cell) ? null : 500)).hidesOnlyOuterCells).toBe(expected),
