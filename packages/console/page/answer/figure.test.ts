@@ -143,3 +143,11 @@ test('axes, errors and dates', () => {
   const written = (days: string[]) => keyWriter(aTable([days]), 0)(days[0]!);
   expect([written(MONTHS), written(['2017-05-01', '2017-05-08'])]).toEqual(['Jan 2017', '1 May 2017']);
 });
+
+test.each([
+  [0.1634, '0.163'],
+  [-1e-17, '0'],
+  [1.4, '1'],
+])('beside a number without decimals, the truth %d is %s', (truth, text) =>
+  expect(numberWriter(aTable([]), 0).truth({ ...around(3), truth })).toBe(text),
+);

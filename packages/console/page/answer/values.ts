@@ -65,6 +65,9 @@ const needsCents = (value: AnswerValue | undefined): boolean => {
   return low !== null && high !== null && high - low < WIDE_CENTS;
 };
 
+/** A plain engine's floats leave such a remainder where the truth is zero. */
+const FLOAT_ERROR = 1e-12;
+
 export interface NumberWriter {
   readonly value: (number: NoisedNumber) => string;
   readonly interval: (number: NoisedNumber) => string;
@@ -83,6 +86,12 @@ export const numberWriter = ({ columns, rows }: AnswerTable, index: number): Num
       roundingMode: rounding,
     });
   };
+  // A truth below the noised number's last digit would read as zero.
+  const writeTruth = (truth: number, number: NoisedNumber): string => {
+    const text = write(truth, number, 'halfExpand');
+    const isLost = Math.abs(truth) >= FLOAT_ERROR && !/[1-9]/.test(text);
+    return isLost ? formatValue(truth, column, { maximumSignificantDigits: 3 }) : text;
+  };
   // An end is null if it is open, and undefined if the number has no confidence interval.
   const ends = (number: NoisedNumber): string => {
     const { low, high } = number;
@@ -93,7 +102,7 @@ export const numberWriter = ({ columns, rows }: AnswerTable, index: number): Num
   };
   return {
     value: (number) => write(number.value, number, 'halfExpand'),
-    truth: (number) => (typeof number.truth === 'number' ? write(number.truth, number, 'halfExpand') : 'none'),
+    truth: (number) => (typeof number.truth === 'number' ? writeTruth(number.truth, number) : 'none'),
     interval: (number) => `${ends(number)}${number.noiseOnly ? ', may be biased' : ''}${number.faint ? ', faint' : ''}`,
   };
 };

@@ -213,6 +213,17 @@ test('the terminal has the same numbers', () => {
   ]);
 });
 
+test.each([
+  [0.1634, '0.163'],
+  [-0.04, '-0.04'],
+  [-1e-17, '0'],
+  [-0, '0'],
+  [1.4, '1'],
+])('beside a number without decimals, the truth %d is %s', (truth, text) => {
+  const rows = [[{ text: 'eye' }, { text: '3', interval: { low: -20, high: 26 }, trial: { truth } }]];
+  expect(answerLines({ ...answerWith({ rows }), trial: answer.trial }, NOW)[1]?.split(/ +/)).toContain(text);
+});
+
 test('the heading of a computed column names the sum that has the bound', () => {
   const [ward, cost] = result.columns;
   const bounds = [{ ...cost!.bounds![0]!, sum: 'sum(micros)', unit: undefined, divisor: 1 }];

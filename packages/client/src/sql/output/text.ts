@@ -76,7 +76,16 @@ const valueText = (column: ResultColumn, { text, interval, isWithheld }: ResultV
   return formatNumber(value, decimals);
 };
 
-/** The truth has the digits of the noised number, and the coverage is rounded down. */
+/** A plain engine's floats leave such a remainder where the truth is zero. */
+const FLOAT_ERROR = 1e-12;
+
+/** The truth has the digits of the noised number, unless it lies below the last of them. */
+const truthText = (truth: number, decimals: number): string => {
+  if (Math.abs(truth) < FLOAT_ERROR) return formatNumber(0, decimals);
+  return Math.abs(truth) < 10 ** -decimals ? formatRoughly(truth) : formatNumber(truth, decimals);
+};
+
+/** The coverage is rounded down. */
 const trialColumns = (values: readonly ResultValue[], { runs }: PrintableTrial): TextColumn[] => {
   const column = (heading: string, cell: (facts: TrialFacts, decimals: number) => string): TextColumn => ({
     cells: [
@@ -87,7 +96,7 @@ const trialColumns = (values: readonly ResultValue[], { runs }: PrintableTrial):
     ],
     alignRight: true,
   });
-  const truths = column('truth', ({ truth }, decimals) => (truth === null ? 'none' : formatNumber(truth, decimals)));
+  const truths = column('truth', ({ truth }, decimals) => (truth === null ? 'none' : truthText(truth, decimals)));
   if (runs === undefined) return [truths];
   return [
     truths,
