@@ -36,6 +36,9 @@ test.each([
     `extract(${unit} FROM interval '3' ${unit})`,
     [[3]],
   ]),
+  ['x FROM t a WHERE EXISTS (SELECT FROM t WHERE x > a.x AND NOT EXISTS (SELECT FROM t WHERE x / 2 > 1))', [[1]]],
+  ['count(*) FROM (SELECT FROM t UNION ALL SELECT FROM t) s', [[4]]],
+  ['count(*) FROM (SELECT FROM t) a, (SELECT FROM t) b', [[4]]],
   ["extract(day FROM interval '3 days')", [[3]]],
 ])('both engines answer %s with %j', async (text, results) => {
   for (const engine of [inPostgres, inDuckDb])

@@ -126,8 +126,17 @@ const callForDuckDb = (call: FuncCall): Node => {
   return name === 'extract' || name === 'date_part' ? asDouble({ FuncCall: call }) : { FuncCall: call };
 };
 
+/** DuckDB needs a column in each SELECT, where PostgreSQL takes EXISTS (SELECT FROM t). */
+const ANY_COLUMN: Node = { ResTarget: { val: { A_Const: { ival: { ival: 1 } } } } };
+const withColumn = (select: SelectStmt): SelectStmt => {
+  const { larg, rarg, targetList, valuesLists } = select;
+  if (larg && rarg) return { ...select, larg: withColumn(larg), rarg: withColumn(rarg) };
+  return (targetList ?? valuesLists) ? select : { ...select, targetList: [ANY_COLUMN] };
+};
+
 /** Rewrites a node whose meaning differs in DuckDB. Undefined leaves it as it is. */
 const forDuckDb = (node: Node): Node | undefined => {
+  if ('SelectStmt' in node) return { SelectStmt: withColumn(rewrite(node.SelectStmt, forDuckDb)) };
   if ('TypeCast' in node) return castForDuckDb(node.TypeCast);
   if ('FuncCall' in node) return callForDuckDb(rewrite(node.FuncCall, forDuckDb));
   // DuckDB's ~ must match the whole text, and PostgreSQL's any part of it.
