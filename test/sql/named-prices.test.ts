@@ -72,7 +72,7 @@ test('the price of a series holds, although its cells are smaller than a first T
 test('where a first Task shows too little, the advised answer says that no budget is enough', async () => {
   const asked = asking(3 * COPIED);
   const [, best] = /Too little is known .* expect ±(\d+)% or better.* Try --budget 10%/.exec((await asked()).said)!;
-  expect((await asked({ budget: 10 })).said).toContain('no budget is enough');
+  expect((await asked({ budget: 10 })).said).toContain('No budget is enough');
   const { halfWidth } = await asked({ budget: 97 });
   expect(halfWidth).toBeGreaterThan(0.1);
   expect(halfWidth).toBeLessThan(Number(best) / 100);

@@ -87,6 +87,8 @@ const targetOf = (within: `${number}%` | undefined, quoteContext: QuoteContext):
   isRequired: within !== undefined,
   leastCharge: asRho(quoteContext.policy.privacy.leastMicroRhoPerTask ?? 0n),
   epochRho: quoteContext.epochRho,
+  // Nothing is left where no Vault is known, and all is left in a trial.
+  ...(quoteContext.leftRho > 0 && quoteContext.leftRho < quoteContext.epochRho && { leftRho: quoteContext.leftRho }),
   period: budgetPeriod(quoteContext.policy),
   taskRho: quoteContext.taskRho,
   people: peopleOf(quoteContext),

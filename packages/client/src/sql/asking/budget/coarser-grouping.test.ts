@@ -15,6 +15,11 @@ const columns = [
   ...['month', 'sex', 'site'].map((name, i) => ({ name, key: { block, index: 7 + i } })),
 ];
 
+test('the last key stays', () => {
+  const series = stub({ block, keys: [7], dimensions: [{ cells: { length: 52 } }] });
+  expect(coarserGrouping(stub({ statements: [{ columns }] }), series, 2, 1)).toBeUndefined();
+});
+
 test.each([
   [1, 1, undefined, undefined],
   [2, 1, 'sex', 2],

@@ -36,5 +36,7 @@ export const coarserGrouping = (
     dropped.push(next!.name);
     saving *= next!.values;
   }
-  return saving >= wanted && dropped.length > 0 ? { keys: dropped.join(' and '), saving } : undefined;
+  // Without any key, a total would answer another question.
+  const isTable = dropped.length > 0 && dropped.length < dimensions.length;
+  return saving >= wanted && isTable ? { keys: dropped.join(' and '), saving } : undefined;
 };

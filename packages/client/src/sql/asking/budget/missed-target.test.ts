@@ -172,21 +172,50 @@ test.each([
   );
 });
 
+/** The note on cells of 100 ±12 people, which took 10 %. */
+const noteOnCells = async (keys: string, { hidden = 0, leftRho = 1 } = {}) => {
+  const text = `SELECT ${keys}, count(DISTINCT subject) FROM sale GROUP BY ${keys}`;
+  const { preparation } = await quoteFor(text, NAMED);
+  const labels = keys.split(', ').map(() => ({ text: 'a' }));
+  const rows = [[...labels, { text: '100', interval: { low: 88, high: 112 } }]];
+  const result = { rows, suppressed: Array.from({ length: hidden }), cells: 4 ** labels.length };
+  const priced = { ...preparation, pricing: { ...preparation.pricing!, leftRho } };
+  const note = missedTarget(priced, preparation.report.statements[0]!, stub({ answers: [], result }), 0.1)!;
+  return { text: note.text, remedy: spellOut(note.advice!.remedy!) };
+};
+const TWO_KEYS = 'kind, size';
+
 // Three kinds and NULL have ±12 % for 10 % of the budget, so ±5 % takes 58 %. Merging the shown cells divides that.
 test.each([
   [0, '15%'],
-  [1, '20%'],
-])('with %i cells hidden, a statement that no budget can help needs %s without its key', async (hidden, share) => {
-  const { preparation } = await quoteFor('SELECT kind, count(DISTINCT subject) FROM sale GROUP BY kind', {
-    within: '5%',
-  });
-  const rows = [[{ text: 'a' }, { text: '100', interval: { low: 88, high: 112 } }]];
-  const result = { rows, suppressed: Array.from({ length: hidden }), cells: 4 };
-  const note = missedTarget(preparation, preparation.report.statements[0]!, stub({ answers: [], result }), 0.1);
-  expect(note?.text).toContain(`takes about --budget ${share} without kind in GROUP BY, or 3.8 times the people`);
-  expect(note?.text).toContain('As it stands, no budget is enough, but --budget 50% gives about 7.1%.');
-  expect(spellOut(note!.advice!.remedy!)).toBe(`Try --budget ${share} without kind in GROUP BY.`);
+  [7, '20%'],
+])('with %i cells hidden, a statement that no budget can help needs %s without a key', async (hidden, share) => {
+  const { text, remedy } = await noteOnCells(TWO_KEYS, { hidden });
+  expect(text).toContain(`takes about --budget ${share} without kind in GROUP BY, or 3.8 times the people`);
+  expect(text).toContain('As it stands, no budget is enough, but --budget 50% gives about 7.1%.');
+  expect(remedy).toBe(`Try --budget ${share} without kind in GROUP BY.`);
 });
+
+test('the budget that was just used is no advice', async () =>
+  expect((await noteOnCells('i, i + 1')).remedy).toBe('Leave i out of GROUP BY.'));
+
+test('a table keeps its only key', async () =>
+  expect((await noteOnCells('kind')).remedy).toMatch(/^Ask about 3.8 times the people, .* or coarser cells\./));
+
+test.each([
+  [0.41, 'For less noise, try --budget 40%.'],
+  [
+    0.257,
+    "Only 15.7% of this period's budget is left, which is too little for --budget 40%. Ask about 2 times the people, from a wider WHERE or a longer period.",
+  ],
+])('with %d left before an answer that counts toward the next, the remedy is "%s"', async (leftRho, remedy) => {
+  const note = await noteUnder({ leftRho });
+  expect(spellOut(note!.advice!.remedy!)).toBe(remedy);
+  expect(note!.text.includes('is left')).toBe(remedy.includes('is left'));
+});
+
+test('a statement with fewer keys pays its whole budget', async () =>
+  expect((await noteOnCells(TWO_KEYS, { leftRho: 0.2 })).remedy).toMatch(/^Only 10% .* for --budget 15%\./));
 
 test('a count that is sized only to save refuses nothing, and one part of a report refuses all', async () => {
   const { preparation } = await knowing(44, { questions: 10 });

@@ -31,6 +31,7 @@ import { errorAt } from './expected-error.ts';
 import { pricePowerOf } from './named-price.ts';
 import { largestShare, percent, roundedUp } from './rounding.ts';
 import { coarserGrouping } from './coarser-grouping.ts';
+import { shortageOf } from './shortage.ts';
 import { scaledSums, sharesOf, type AggregateBudget } from './split.ts';
 import { judgedFor, pricedAmong, type Pricing, type Target } from './target-error.ts';
 
@@ -45,6 +46,10 @@ interface Miss extends RelativeError {
 interface MissText extends Advice {
   /** It completes "The error is". */
   readonly text: Message;
+  /** The share of the budget that the remedy names, and the rho of this answer that counts toward it. */
+  readonly price: { readonly share: number; readonly countedRho: number };
+  /** The remedy that takes no larger budget. */
+  readonly askWider: string;
 }
 
 /** The rho of a whole report in which this aggregate has its budget. */
@@ -77,25 +82,29 @@ const describeMiss = (
   const roughly = lasting < error ? 'at least' : 'about';
   const takes = `about ${percent(error)}. The target of ${percent(target.error)} takes`;
   const fault = `The error is about ${percent(error)}, and the target is ${percent(target.error)}.`;
+  const widening = budget.aggregate.dimensions.length > 0 ? 'coarser cells' : 'a longer period';
+  const wider = `${morePeople}, from a wider WHERE or ${widening}`;
+  const askWider = `Ask about ${wider}.`;
+  const advising = (share: number, countedRho = reportRho) => ({ fault, askWider, price: { share, countedRho } });
   if (neededShare <= most) {
-    const remedy = moreBudget(percent(neededShare));
-    return { text: msg`${takes} ${roughly} ${budgetOf(neededShare, target)}, or ${morePeople}`, fault, remedy };
+    const text = msg`${takes} ${roughly} ${budgetOf(neededShare, target)}, or ${morePeople}`;
+    return { ...advising(neededShare), text, remedy: moreBudget(percent(neededShare)) };
   }
   const best = msg`${budgetOf(most, target)} gives ${roughly} ${percent(lasting * (paidShare / most) ** (1 / power))}`;
   if (leastShare <= most) {
     const text = msg`${takes} at least ${budgetOf(leastShare, target)}, or ${morePeople}. Perhaps no budget is enough: ${best}`;
-    return { text, fault, remedy: moreBudget(percent(leastShare)) };
+    return { ...advising(leastShare), text, remedy: moreBudget(percent(leastShare)) };
   }
   const coarser = coarserGrouping(report, budget.aggregate, leastShare / most, shownShare);
   if (coarser) {
     const share = Math.min(most, Math.max(paidShare, leastShare / coarser.saving));
     const way = msg`${budgetOf(share, target)} without ${coarser.keys} in GROUP BY`;
     const text = msg`${takes} ${roughly} ${way}, or ${morePeople}. As it stands, no budget is enough, but ${best}`;
-    return { text, fault, remedy: msg`Try ${way}.` };
+    const remedy = share > paidShare ? msg`Try ${way}.` : `Leave ${coarser.keys} out of GROUP BY.`;
+    return { ...advising(share, 0), text, remedy };
   }
-  const wider = `${morePeople}, from a wider WHERE or a longer period`;
-  const remedy = msg`Ask about ${wider}. As it stands, ${best}.`;
-  return { text: msg`${takes} ${roughly} ${wider}. No budget is enough, but ${best}`, fault, remedy };
+  const text = msg`${takes} ${roughly} ${wider}. No budget is enough, but ${best}`;
+  return { ...advising(most), text, remedy: msg`${askWider} As it stands, ${best}.` };
 };
 
 /** Describes the largest error that is clearly above the target. `spentRho` is all that is paid. */
@@ -153,6 +162,14 @@ const judgingOf = ({ pricing, payments, report, budgetRequest }: Preparation): J
   return defaultTarget && followsStop ? { ...defaultTarget, priced: pricedAmong(report, defaultTarget) } : pricing;
 };
 
+/** Ends the text's sentence, and replaces a remedy for which too little budget is left. */
+const withShortage = (miss: MissText, target: Target, spentRho: number): MissText => {
+  const { text, price, askWider } = miss;
+  const shortage = shortageOf(price.share, target, { spentRho, countedRho: price.countedRho });
+  if (!shortage) return { ...miss, text: msg`${text}.` };
+  return { ...miss, text: msg`${text}. ${shortage}`, remedy: msg`${shortage} ${askWider}` };
+};
+
 /** The notes for a statement that was paid for. */
 export const targetNotes = (
   preparation: Preparation,
@@ -175,10 +192,10 @@ export const targetNotes = (
     const median = errorBy(ofMedianRow, budget);
     return median.lasting > TARGET_ERROR.missed * judged(budget).lasting ? median : undefined;
   });
+  const [said, ofMedian] = [miss, ofSmallCells].map((one) => one && withShortage(one, target, spentRho));
   return {
-    missedTarget: miss && withAdvice(noteOf('target-missed', msg`The error is ${miss.text}.`), miss.fault, miss.remedy),
+    missedTarget: said && withAdvice(noteOf('target-missed', msg`The error is ${said.text}`), said.fault, said.remedy),
     smallCells:
-      ofSmallCells &&
-      noteOf('small-cells', msg`Most cells are small. In the median row, the error is ${ofSmallCells.text}.`),
+      ofMedian && noteOf('small-cells', msg`Most cells are small. In the median row, the error is ${ofMedian.text}`),
   };
 };

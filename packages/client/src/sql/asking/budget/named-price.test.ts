@@ -45,3 +45,11 @@ test.each([
   const { obstacle } = await quoteFor(SUM, { questions }, [storedWith(preparation.bounds!, [[0]])]);
   expect(obstacle?.code).toBe(code);
 });
+
+test('a price says so if it is more than is left', async () => {
+  const refused = await sized(300, SCARCE);
+  expect(accuracyRefusal(refused)?.message).not.toContain('is left');
+  expect(accuracyRefusal({ ...refused, pricing: { ...refused.pricing!, leftRho: 0.02 } })?.message).toContain(
+    "Only 2% of this period's budget is left",
+  );
+});

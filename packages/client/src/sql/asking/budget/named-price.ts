@@ -17,6 +17,7 @@ import {
   type Knowledge,
 } from './expected-error.ts';
 import { largestShare, percent } from './rounding.ts';
+import { shortageOf } from './shortage.ts';
 import { scaledSums, sharesOf, type AggregateBudget } from './split.ts';
 import type { Pricing } from './target-error.ts';
 
@@ -61,8 +62,12 @@ export const priceAdvice = (limit: AggregateBudget, error: number, pricing: Pric
   if (foretold === undefined)
     return msg`The Vaults hold too few people for it. It needs a larger ${mention('budget')} or coarser cells.`;
   const larger = msg`It needs a larger ${mention('budget')}, ${OTHER_WAYS}.`;
+  const withShortage = (advice: Message, part: number): Message => {
+    const shortage = shortageOf(part, pricing);
+    return shortage ? msg`${advice} ${shortage}` : advice;
+  };
   const tryWith = (part: number): Message =>
-    ifSettable(msg`Try ${mention('budget', percent(part))}, ${OTHER_WAYS}.`, larger);
+    ifSettable(withShortage(msg`Try ${mention('budget', percent(part))}, ${OTHER_WAYS}.`, part), larger);
   const usualRho = refused.budgetRequest.rho;
   const usual = refused.limit < usualRho ? tryWith(usualRho / pricing.epochRho) : undefined;
   if (foretold === Infinity) return msg`Too few people stand out from the noise to name a price. ${usual ?? larger}`;
@@ -80,7 +85,7 @@ export const priceAdvice = (limit: AggregateBudget, error: number, pricing: Pric
   const unless = restsOnTail(limit) ? ', unless a few people add far more than the rest' : '';
   if (needed <= most) {
     const enough = msg`About ${mention('budget', percent(needed))} would give ±${percent(pricing.error)}${unless}.`;
-    return ifSettable(msg`${enough} It needs less with ${OTHER_WAYS}.`, larger);
+    return ifSettable(msg`${withShortage(enough, needed)} It needs less with ${OTHER_WAYS}.`, larger);
   }
   const whole = mention('budget', percent(most));
   const otherWays = pricing.isRequired ? msg`a larger ${mention('within')}, ${OTHER_WAYS}` : OTHER_WAYS;

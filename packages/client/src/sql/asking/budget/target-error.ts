@@ -49,6 +49,8 @@ export interface Target {
   readonly leastCharge: number;
   /** The rho that one submitter may spend in a Vault until budgets come back. */
   readonly epochRho: Rho;
+  /** The rho that was left before this question. Set only if some is known to be spent. */
+  readonly leftRho?: Rho;
   /** The time for which `epochRho` is meant. */
   readonly period?: BudgetPeriod;
   /** The most rho that one Task may cost. */
