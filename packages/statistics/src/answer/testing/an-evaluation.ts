@@ -63,6 +63,7 @@ export const anEvaluation = (
       isPlace: () => false,
       isSummary: () => false,
       isTotal: () => false,
+      hasBuckets: false,
       changesSign: () => true,
       addsCells: false,
       isTopList: false,
