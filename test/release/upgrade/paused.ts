@@ -12,7 +12,7 @@ import { as, completedTasks, enact, eventually, operate, retireOldEnclaves, upgr
 import { activate, admitAll, ask, askFirst, conclude, setUp, upgradeHospitals } from './pilot-steps.ts';
 import type { Releases, Step, UpgradeTrial } from './releases.ts';
 
-/** That release's `join` takes no digest. */
+/** The earlier release's `join` takes no digest. */
 const noJoinFlags = (): string => '';
 
 const listOpenTasks = (): Promise<string> => {
@@ -25,7 +25,7 @@ const pause = async (): Promise<void> => {
   assert.equal(await listOpenTasks(), '');
 };
 
-/** That release's example reads one file of consents, which would stop the upgraded Vault. */
+/** The earlier release's example reads one file of consents, which would stop the upgraded Vault. */
 const followDoctor = async (): Promise<void> => {
   const isNamed = async (): Promise<boolean> =>
     (await as('alder', 'kubectl symphony doctor -n alder 2>&1 || true')).includes('single-file-consents');

@@ -117,7 +117,7 @@ export interface QuoteContext {
   readonly leftRho: Rho;
   /** The same for each Vault, the largest first. */
   readonly balances?: readonly Balance[];
-  /** What is left under each owner's rule that leaves less than the policy does. */
+  /** The budget that is left under each owner's rule that leaves less than the policy does. */
   readonly ruleBalances?: readonly Balance[];
   /** The most rho that one Task may cost. */
   readonly taskRho: Rho;
