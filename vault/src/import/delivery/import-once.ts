@@ -103,7 +103,7 @@ const recordImported = async (sql: Sql, { kind }: ImportRequest, seen: SeenFile,
 const tellNotes = (notes: readonly ImportNote[], progress: Progress): void => {
   for (const note of notes) saySentence(progress, sentence`note: ${note}`);
 };
-const rowsText = (rows: number | bigint): string => (Number(rows) === 1 ? '1 row' : `${rows} rows`);
+const rowsText = (rows: string | bigint): string => (Number(rows) === 1 ? '1 row' : `${rows} rows`);
 /**
  * Reports an import's result. Only the owner may see which rows were left out, so those lines are
  * not marked for the log.
