@@ -28,6 +28,7 @@ test.each<[Partial<Target>, number]>([
   [{ partOfLimit: 0.1, leastCharge: 1 }, 2.5025],
   [{ partOfLimit: 0 }, 6.006e-5],
   [{ partOfLimit: 2 }, 10],
+  [{ partOfLimit: 2, leastCharge: 100 }, 10],
 ])("under %j, the count's limit of 5 becomes %d, and that of a deviation stays", (target, rho) => {
   const [count, deviation] = scaled(target);
   expect(count!.rho / rho).toBeCloseTo(1, 4);
@@ -39,6 +40,7 @@ test.each<[Partial<Target> | undefined, object]>([
   [{}, {}],
   [{ partOfLimit: 1 }, {}],
   [{ partOfLimit: 0.1 }, { join: {} }],
+  [{ partOfLimit: 0.1, leastCharge: 100 }, {}],
 ])('no limit falls under %j, for a report with %j', (target, more) => expect(scaled(target, more)).toBe(limits));
 
 test.each<[object | undefined, string, left: number, growth: number]>([
@@ -56,3 +58,8 @@ test.each<[object | undefined, string, left: number, growth: number]>([
     growthOfLimit(stub({ policy: { privacy: { yearlyLimit } }, leftRho, epochRho: 100 }), new Date(day)),
   ).toBeCloseTo(growth),
 );
+
+test('limits of nothing stay as they are', () => {
+  const empty = limits.map(({ aggregate }) => evenBudget(aggregate, 0, basis));
+  expect(scaledLimits(empty, report, stub({ partOfLimit: 2, leastCharge: 0 }), basis)).toBe(empty);
+});

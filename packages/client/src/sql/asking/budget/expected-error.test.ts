@@ -10,6 +10,7 @@ import {
   rhoForError,
   shownCells,
   visiblePart,
+  worstCaseFactor,
   worstError,
 } from './expected-error.ts';
 
@@ -90,4 +91,43 @@ test("a centred sum gets its middle back, and a part of its count's error", () =
     });
   const mean = aggregateOf('avg(age) FROM person WHERE age >= 0');
   expect(shownCells(mean, [sum(100, 3), sum(-1000, 40)], 1)).toEqual({ values: [4000], halfWidths: [50] });
+});
+
+test('sixteen equal cells are half as large as guessed, unless an answer has shown them', () =>
+  expect([{}, { cellSize: 50 }].map((earlier) => worstCaseFactor(SIXTEEN, knowing(earlier)))).toEqual([2, 1]));
+
+test.each([
+  [94, 130, false, 18],
+  [94, 130, true, 6],
+  [70, 106, true, 6],
+])('100 between %i and %i, ignoring far tails: %s, has the half width %i', (low, high, ignoresFarTails, halfWidth) => {
+  const sum = stub({ noised: { values: [100] }, value: () => 100, interval: () => ({ low, high }) });
+  expect(shownCells(SIXTEEN, [sum], 0, ignoresFarTails || undefined).halfWidths).toEqual([halfWidth]);
+});
+
+const [MEAN, TOTAL, HIDDEN] = [{ sums: [0, 1] }, { sums: [2] }, { sums: [2] }];
+
+test.each([
+  ['a mean and a sum has the errors of all three sums', [MEAN, TOTAL], [MEAN, TOTAL], 13],
+  ['measures that are not all judged counts for nothing', [MEAN], [MEAN, HIDDEN], 5],
+])('a quotient of %s', (_, measures, quotient, worst) =>
+  expect(worstError(stub({ sums: [{}, {}, {}], block: { measures, quotients: [quotient] } }), [3, 4, 12])).toBe(worst),
+);
+
+const PART = { centring: { whole: 0, middle: 0.5 } };
+/** The whole is 1000 ±10, and the centred sum 0 ±5. */
+const RATE_ERRORS = [10 / 1000, Math.hypot(5, 5) / 500];
+
+test.each([[[0, 1]], [[1, 0]]])(
+  'a quotient of the sums %j, a part and its whole, is no worse than the part',
+  (order) => {
+    const measures = order.map((sum) => ({ sums: [sum] }));
+    const rate = stub({ sums: [{}, PART], factors: [], block: { measures, quotients: [measures] } });
+    expect(worstError(rate, RATE_ERRORS)).toBe(RATE_ERRORS[1]);
+  },
+);
+
+test('a part of rows is priced as if it were not centred', () => {
+  const mean = stub({ sums: [{}, PART], factors: [0, 0], block: { measures: [MEAN], quotients: [] } });
+  expect(worstError(mean, RATE_ERRORS)).toBe(Math.hypot(...RATE_ERRORS));
 });

@@ -293,3 +293,46 @@ test('small cells beside a large one get their price in a note, and no warning',
     containing('In the median row, the error is about 12%. The target of 8% takes about --budget 34%'),
   ]);
 });
+
+test.each([
+  [14, undefined],
+  [14.1, containing('The error is about 18%.')],
+])('80 ±%d against a target of an eighth, which may be missed by 40 percent', async (half, text) => {
+  const rows = [[{ text: '80', interval: { low: 80 - half, high: 80 + half } }]];
+  expect((await noteUnder({ error: 0.125 }, rows))?.text).toEqual(text);
+});
+
+test.each([
+  [1, ''],
+  [0.2, " Only 10% of this period's budget is left, which is too little for --budget 40%."],
+])('the whole note, with %d left before the answer', async (leftRho, shortage) =>
+  expect((await noteUnder({ leftRho }))?.text).toBe(
+    `The error is about 10%. The target of 5% takes about --budget 40%, or 2 times the people.${shortage}`,
+  ),
+);
+
+test.each([
+  ['no earlier Task', [], false],
+  ['a stop', [{}, { search: {} }], true],
+  ['an answer', [{ search: {}, answer: {} }], false],
+  ['nothing paid', [{}], false],
+])('a budget by hand after %s is judged by the default target: %#', async (_, paid, isJudged) => {
+  const { preparation } = await quoteFor(COUNT, { budget: 10 });
+  const payments = new Map(paid.map((payment, i) => [`${i}`, stub(payment)]));
+  const result = { rows: [[{ text: '100', interval: { low: 84, high: 116 } }]], suppressed: [], cells: 1 };
+  const note = missedTarget(
+    { ...preparation, payments },
+    preparation.report.statements[0]!,
+    stub({ result, answers: [] }),
+    0,
+  );
+  expect(note?.text).toEqual(isJudged ? containing('The target of 8% takes about --budget 40%') : undefined);
+  expect(expectedMiss(preparation)).toBeUndefined();
+});
+
+test('a clipped sum for which even the largest budget is too small gets its best error by the cube', async () => {
+  const [warning] = await notesOn('SELECT kind, sum(n) FROM sale GROUP BY 1', [[100, 32]]);
+  expect(warning).toBe(
+    'The error is about 32%. The target of 8% takes about 8 times the people, from a wider WHERE or coarser cells. No budget is enough, but --budget 50% gives about 19%.',
+  );
+});

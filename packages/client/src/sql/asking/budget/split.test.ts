@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
+import { overOf } from '@scs/planner';
 import { planned } from '@scs/planner/internal/testing/few-rows.ts';
 import { Z95 } from '@scs/statistics/numbers';
-import { budgetForAccuracy, evenBudget, rhoOf, sharesOf } from './split.ts';
+import { reportOn } from '../../../testing/small-reports.ts';
+import { budgetForAccuracy, evenBudget, rhoOf, sharesOf, sumsPlan } from './split.ts';
 
 const basis = { known: { histograms: new Map(), given: new Map() }, setting: { draws: 4, threshold: 1 } };
 const budgetOf = (text: string, rho: number) => evenBudget(planned(`SELECT ${text}`).aggregates[0]!, rho, basis);
@@ -44,4 +46,28 @@ test("an accuracy sets a shown sum's noise, and leaves a mean's", () => {
   const { bound, rho } = sums[1]!;
   expect(Z95 * bound * Math.sqrt(4 / (2 * rho))).toBeCloseTo(50);
   expect(sums[2]!.rho).toBe(even.sums[2]!.rho);
+});
+
+const JOINED = 'contact JOIN sale USING (email) GROUP BY wave';
+
+// A person has up to 16 rows, with values from 1 to 8. Around their middle, they lie within 3.5.
+test.each([
+  ['sale', ['1', '128', '16'], undefined],
+  [JOINED, ['1', '56', '16'], [2]],
+])('the plan of a mean of rows from %s has the bounds %j, and measures the losses of %j', (from, lengths, losses) => {
+  const report = reportOn(`SELECT avg(i) FROM ${from}`);
+  const setting = { ...basis.setting, hasCellLosses: true };
+  const budget = evenBudget(report.statements[0]!.aggregates[0]!, 1, { ...basis, setting });
+  const [statement] = sumsPlan(overOf(report), [budget]).statements;
+  expect(statement).toMatchObject({
+    sums: lengths.map((length) => ({ length })),
+    ...(losses && { losses: losses.map((sum) => ({ sum })) }),
+  });
+});
+
+test('a centred count has half of its bound in the plan', () => {
+  const report = reportOn('SELECT count(*), count(*) FILTER (WHERE age > 50) FROM person');
+  const budget = evenBudget(report.statements[0]!.aggregates[0]!, 1, basis);
+  for (const one of [budget, budgetForAccuracy(budget, 50, basis)])
+    expect(sumsPlan(overOf(report), [one]).statements).toMatchObject([{ sums: [{ length: '1' }, { length: '0.5' }] }]);
 });
