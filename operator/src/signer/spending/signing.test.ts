@@ -127,3 +127,60 @@ test("a run that the day's limit refuses is not planned again until its Task cha
   expect(signatures).toEqual([1, 1, 2]);
   expect([await outcome({ ledger: [] }), signer.context.waiting.size]).toEqual([5000, 1]);
 });
+
+test.each([
+  ['@monthly', SHORT, 'AccuracyUnreachable'],
+  [undefined, SHORT, 5000],
+  ['@monthly', { ...SHORT, privacy: { budget: '0.4%' } }, undefined],
+])('with the schedule %s, a run of %j that would be all noise gives %s', async (schedule, spec, expected) => {
+  const { masters, outcome } = aSigner(spec);
+  const quote = masters.quote.bind(masters);
+  masters.quote = async (task, record) => ({ ...(await quote(task, record)), isAllNoise: true });
+  expect(await outcome({ schedule })).toBe(expected);
+});
+
+test('a step that is signed again replaces the one of its name', async () => {
+  const { sign } = aSigner({ ...SHORT, ...SUM });
+  await sign();
+  await sign();
+  expect((await sign()).steps).toMatchObject([{ signature: 'signature-1' }, { signature: 'signature-3' }]);
+});
+
+type Kind = 'new' | 'begun' | 'scheduled' | 'begun, scheduled';
+
+/** Signs for the first of these Tasks, which are named after their places. Each begun run still needs 2,000. */
+const outcomeAmong = async (kinds: readonly Kind[], left: number): Promise<string> => {
+  const { signer, masters } = aSigner();
+  const { context, clock } = signer;
+  const paid = { microRho: 1000, signedAtMs: clock.now(), budget: masters.budget() };
+  masters.spentOutside = WHOLE - left;
+  const step = aStep({ ...paid, answers: false, quote: { maxFee: '2', microRho: 3000 } });
+  const tasks = kinds.map((_, place) => signer.apply(SHORT, `t${place}`));
+  const records: QuestionRecord[] = [];
+  for (const [place, { metadata }] of tasks.entries()) {
+    const isScheduled = kinds[place]!.endsWith('scheduled');
+    const record = aRecord(metadata.name, {
+      taskUid: metadata.uid,
+      schedule: isScheduled ? '@monthly' : undefined,
+      ...(kinds[place]!.startsWith('begun') && { steps: [{ ...step, isScheduled }], maxMicroRho: 3000 }),
+    });
+    records.push(await context.records.save(record, undefined));
+  }
+  return signStep(context, tasks[0]!, records[0]!, records[0]!).then(
+    () => 'signed',
+    ({ code, message }: ScsError) => `${code}: ${message}`,
+  );
+};
+
+test.each<[Kind[], number, string]>([
+  [['new', 'begun'], 7000, 'signed'],
+  [['new', 'begun'], 6999, 'Another 0.2% is held back until task/t1 has its answer.'],
+  [['begun', 'begun'], 1999, 'signed'],
+  [['begun', 'begun', 'scheduled'], 2000, 'signed'],
+  [['begun', 'begun', 'scheduled'], 1999, 'Another 0.2% is held back until task/t1 has its answer.'],
+  // Schedules may take half of the budget, and this run takes 3,000 in all.
+  [['begun, scheduled'], 5000, 'signed'],
+  [['begun, scheduled'], 4999, 'ScheduleLimitReached'],
+])('the first of the runs %j, with %i left: %s', async (kinds, left, outcome) =>
+  expect(await outcomeAmong(kinds, left)).toContain(outcome),
+);
