@@ -375,3 +375,27 @@ test('K1: a full size band takes no further person, and an erasure frees no plac
   await vault.restart(async () => undefined, { sizeBand: { band: 1, sizes } });
   expect(await keep('ben', bens)).toMatchObject({ state: 'kept' });
 });
+
+test('K4: where people are paid, keeping a receipt needs a wallet, and correcting one does not', async () => {
+  const { receipts, store, add } = await aScenario();
+  await storeTypedAccount(store, 'ann', ANN.address);
+  const [anns, bens] = [await add('ann', aReceipt()), await add('ben', aReceipt())];
+  const keep = (subject: string, { document }: Receipt, needsWallet = true) =>
+    receipts.keep(subject, document, CORRECTION, { needsWallet });
+  expect((await keep('ann', anns)).state).toBe('kept');
+  await expect(keep('ben', bens)).rejects.toThrow('AccountMissing');
+  await keep('ben', bens, false);
+  expect((await keep('ben', bens)).state).toBe('kept');
+});
+
+test('a date before 1970, and a receipt beyond the limit of the service, are refused in plain words', async () => {
+  const { add, keep } = await aScenario({ receipts: { perPersonPerDay: 5, limit: 1 } });
+  await expect(keep('ann', aReceipt(), undefined, { ...CORRECTION, date: '1969-12-31' })).rejects.toMatchObject({
+    code: 'RequestInvalid',
+    detail: 'The date must be between 1970 and today.',
+  });
+  await expect(add('ben', aReceipt())).rejects.toMatchObject({
+    code: 'QuotaExceeded',
+    detail: 'This service has reached its limit of 1 receipts. The company can raise it.',
+  });
+});

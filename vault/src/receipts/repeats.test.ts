@@ -8,12 +8,14 @@ import { GENESIS_TIME } from '@scs/protocol/testing/genesis.ts';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { aReadingGenesis, aReceipt, sure } from '@scs/protocol/testing/parse.ts';
 import { Dividends } from '../dividends/dividends.ts';
+import { purchaseOf } from '../store/receipts/purchases.ts';
 import { openSubjectExport } from '../store/subjects/subject-export.ts';
 import { readSubjectUses } from '../store/subjects/subject-view.ts';
 import { ENTERPRISE, OURS } from '../testing/a-group.ts';
 import { aCannedReader, aReadingVault } from '../testing/a-reading-vault.ts';
 import { copiedIn } from '../testing/a-store.ts';
 import { storeTypedAccount } from '../testing/typed-account.ts';
+import { repeatOf } from './rewards.ts';
 
 const TIMED = aReceipt();
 const { time: _, ...TIMELESS } = TIMED;
@@ -107,6 +109,21 @@ test('C4, K4: after an erasure she sees no earlier access, and only later purcha
   expect(await closeEpoch()).toBe('0');
   await keep(aReceipt({ date: sure('2026-01-02') }));
   expect(await closeEpoch()).toBe('5000');
+});
+
+// A purchase's day begins at 10:00 UTC of the day before, in the time zone that is furthest ahead.
+test('K4: a purchase counts as erased if its earliest reading may lie before the erasure', async () => {
+  const { vault, keep } = await aVault();
+  await keep(TIMED);
+  await vault.store.erase('ann', 'subject');
+  const purchase = purchaseOf({ date: sure('2026-01-02') }, { date: sure('2026-03-01') });
+  const repeatAfter = (erasedAt: string) =>
+    vault.store.database.write(async (sql) => {
+      const [erasure] = await sql.rows(`UPDATE erasures SET time = ${Date.parse(erasedAt)} RETURNING id`);
+      return repeatOf(sql, { id: 99n, subject: BigInt(String(erasure!['id'])), purchase }, [], 'key');
+    });
+  expect(await repeatAfter('2026-01-01T10:00:00.000Z')).toBe('Erased');
+  expect(await repeatAfter('2026-01-01T09:59:59.999Z')).toBeUndefined();
 });
 
 test('C4, K4: half an emoji in a typed name stops no later receipt, export or removal', async () => {

@@ -8,6 +8,7 @@ import { World } from '../../testing/world.ts';
 import type { Actor, Genesis } from '../../governance/genesis.ts';
 import { draftOf } from '../../testing/draft.ts';
 import { aTrainTask, aWorldForTraining, roundCommand } from '../../testing/rounds.ts';
+import { anAmendment } from '../../testing/governance/joining.ts';
 import { SINGLE_TRY_PREFIX } from '../../task/authorization.ts';
 import { admit } from './admission.ts';
 import { specProblem } from './task-spec.ts';
@@ -219,6 +220,16 @@ describe('at the limits', () => {
     training.submit(round);
     expect(recordOf({ ...round, uid: 'ab' }, draftOf(training)).state).toBe('rejected');
   });
+
+  test('I1: a round needs the user who presented its training to be listed still', () => {
+    const training = aWorldForTraining();
+    const round = roundCommand(training, training.submit(aTrainTask()));
+    training.block(anAmendment(training, ['ann']));
+    expect(admitted(round, training).rejection?.code).toBe('PresenterNotAllowed');
+  });
+
+  test('I1: the record of a Task without rounds names no presenter', () =>
+    expect(admitted(aTask())).not.toHaveProperty('presenter'));
 
   test('I1: only the very next round runs on the signature of its training', () => {
     const training = aWorldForTraining();
