@@ -10,6 +10,7 @@ import { termsOf } from '../sql/asking/budget-request.ts';
 import { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
 import { quoteOf } from '../sql/asking/quote.ts';
 import type { ReleasedTask, StoredTask, TaskRequest } from '../sql/asking/runner.ts';
+import { histogramsIn } from '../sql/asking/stored/reuse.ts';
 import { plannedRequests } from '../sql/asking/tasks.ts';
 
 export const reportOn = remembered((text: string): Report => planReport({ text, name: 'it' }, catalogue, postgres));
@@ -70,3 +71,14 @@ export const storedAnswerTo = async (
   vectors: Parameters<typeof storedWith>[1],
   more?: Partial<ReleasedTask>,
 ): Promise<StoredTask> => storedWith((await quoteFor(text, options)).requests.at(-1)!, vectors, more);
+
+const FIRST_BIN = 10;
+
+/** A sum's preparation after its first Task, which has seen so many people with Pareto amounts of index 3. */
+export const sizedSum = async (people: number, options: AskOptions) => {
+  const { preparation } = await quoteFor('SELECT sum(n) FROM sale', options);
+  const above = (bin: number): number => people * Math.min(1, Math.SQRT2 ** (-3 * (bin - FIRST_BIN)));
+  const bins = Array.from({ length: 40 }, (_, bin) => above(bin) - above(bin + 1));
+  const release = await storedWith(preparation.bounds!, [bins]).open();
+  return { ...preparation, known: { ...preparation.known, histograms: histogramsIn(release!) } };
+};

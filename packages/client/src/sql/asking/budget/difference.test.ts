@@ -2,11 +2,11 @@
 import { describe, expect, test } from 'vitest';
 import { overOf } from '@scs/planner';
 import { epsilonFor } from '@scs/protocol/core';
-import { quoteFor, storedWith } from '../../../testing/small-reports.ts';
+import { quoteFor, sizedSum, storedWith } from '../../../testing/small-reports.ts';
 import { stub } from '../../../testing/stubs.ts';
 import type { Preparation } from '../preparation.ts';
 import type { ReleasedTask } from '../runner.ts';
-import { answerIn, histogramsIn } from '../stored/reuse.ts';
+import { answerIn } from '../stored/reuse.ts';
 import { purchaseOf } from './difference.ts';
 import { evenBudget, rhoOf, sumsPlan, type AggregateBudget } from './split.ts';
 
@@ -68,21 +68,6 @@ describe('a count that should have 0.3', () => {
 });
 
 describe('a clipped sum that should have 0.5', () => {
-  const SUM = 'SELECT sum(n) FROM sale';
-  const FIRST_BIN = 10;
-
-  /** The first Task has seen 1,000 people with Pareto amounts of index 3. */
-  const sized = async (setting = {}): Promise<Preparation> => {
-    const { preparation } = await quoteFor(SUM, { budget: 30 });
-    const above = (bin: number): number => 1000 * Math.min(1, Math.SQRT2 ** (-3 * (bin - FIRST_BIN)));
-    const bins = Array.from({ length: 40 }, (_, bin) => above(bin) - above(bin + 1));
-    const histograms = histogramsIn((await storedWith(preparation.bounds!, [bins]).open())!);
-    return {
-      ...preparation,
-      known: { ...preparation.known, histograms },
-      setting: { ...preparation.setting, ...setting },
-    };
-  };
   const boundOf = ({ sums }: AggregateBudget): number => sums[1]!.bound;
 
   interface Earlier {
@@ -98,7 +83,8 @@ describe('a clipped sum that should have 0.5', () => {
     limit = 0.5,
     more = {},
   ) => {
-    const first = await sized(setting);
+    const sized = await sizedSum(1000, { budget: 30 });
+    const first = { ...sized, setting: { ...sized.setting, ...setting } };
     const found = budgetIn(first, rho);
     const [people, sum] = found.sums;
     const earlier = {

@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { Z95 } from '@scs/statistics/numbers';
-import { reportOn } from '../../../testing/small-reports.ts';
+import { reportOn, sizedSum, storedWith } from '../../../testing/small-reports.ts';
 import { stub } from '../../../testing/stubs.ts';
+import { answerIn } from '../stored/reuse.ts';
+import { plannedRequests } from '../tasks.ts';
 import {
   bestCaseFactor,
   expectedErrors,
@@ -9,6 +11,8 @@ import {
   leastError,
   rhoForError,
   shownCells,
+  storedErrors,
+  storedHalfWidth,
   visiblePart,
   worstCaseFactor,
   worstError,
@@ -130,4 +134,20 @@ test.each([[[0, 1]], [[1, 0]]])(
 test('a part of rows is priced as if it were not centred', () => {
   const mean = stub({ sums: [{}, PART], factors: [0, 0], block: { measures: [MEAN], quotients: [] } });
   expect(worstError(mean, RATE_ERRORS)).toBe(Math.hypot(...RATE_ERRORS));
+});
+
+test('a stored sum has the error that was foretold for it, which is lower without far tails', async () => {
+  const sized = await sizedSum(1000, { budget: 30 });
+  const { aggregate, rho } = sized.budgets[0]!;
+  const size = expectedSizes(aggregate, sized)[1]!;
+  const release = await storedWith(plannedRequests(sized).at(-1)!, [[1000], [size]]).open();
+  const histograms = aggregate.sumKeys.map((key) => sized.known.histograms.get(key));
+  const answer = stub({ ...answerIn(release!, aggregate.key), histograms });
+  const [withTails, without] = [{}, { ignoresFarTails: true }].map((judging) => {
+    const foretold = expectedErrors(aggregate, rho, { ...sized, ...judging })[1]!;
+    expect(storedErrors(aggregate, answer, judging)[1]! / foretold).toBeCloseTo(1, 1);
+    return foretold;
+  });
+  expect(without).toBeLessThan(0.8 * withTails!);
+  expect(storedHalfWidth(aggregate, 1, answer) / size / withTails!).toBeCloseTo(1, 1);
 });

@@ -1,9 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { spellOut } from '@scs/protocol/core';
 import type { AskOptions } from '../../../api/options.ts';
-import { quoteFor, reportOn, storedWith } from '../../../testing/small-reports.ts';
+import { quoteFor, reportOn, sizedSum, storedWith } from '../../../testing/small-reports.ts';
 import { stub } from '../../../testing/stubs.ts';
-import { histogramsIn } from '../stored/reuse.ts';
 import { accuracyRefusal } from './accuracy-refusal.ts';
 import { errorAt } from './expected-error.ts';
 import { priceAdvice, pricePowerOf } from './named-price.ts';
@@ -12,27 +11,13 @@ import type { Pricing } from './target-error.ts';
 
 const SUM = 'SELECT sum(n) FROM sale';
 const SCARCE: AskOptions = { questions: 100 };
-const FIRST_BIN = 10;
-
-/** The question after its first Task, which has seen so many people with Pareto amounts of index 3. */
-const sized = async (people: number, options: AskOptions, bound?: number) => {
-  const { preparation } = await quoteFor(SUM, options);
-  const above = (bin: number): number => people * Math.min(1, Math.SQRT2 ** (-3 * (bin - FIRST_BIN)));
-  const bins = Array.from({ length: 40 }, (_, bin) => above(bin) - above(bin + 1));
-  const release = await storedWith(preparation.bounds!, [bins]).open();
-  const known = { ...preparation.known, histograms: histogramsIn(release!) };
-  if (bound === undefined) return { ...preparation, known };
-  const { aggregate, rho } = preparation.budgets[0]!;
-  const bounded = { ...preparation, known: { ...known, given: new Map([[aggregate.sumKeys[1]!, bound]]) } };
-  return { ...bounded, budgets: [evenBudget(aggregate, rho, bounded)] };
-};
 
 test.each([260, 300, 400])(
   'the price that is named for a clipped sum of %i people meets the target',
   async (people) => {
-    const { message } = accuracyRefusal(await sized(people, SCARCE))!;
+    const { message } = accuracyRefusal(await sizedSum(people, SCARCE))!;
     const [, budget] = /About --budget ([\d.]+)% would give ±8%, unless a few people/.exec(message)!;
-    const paid = await sized(people, { budget: Number(budget) });
+    const paid = await sizedSum(people, { budget: Number(budget) });
     const { aggregate, rho } = paid.budgets[0]!;
     expect(errorAt(aggregate, rho, { ...paid, ignoresFarTails: true })).toBeLessThan(0.088);
   },
@@ -43,7 +28,7 @@ test.each<[AskOptions, RegExp]>([
   [{ within: '3%' }, /Too little is known to name a price.* a larger --within/],
   [{ within: '1%' }, /No budget is enough. Even --budget 50% would give ±1.\d% at best/],
 ])('under %j, only the number of people rules out every budget for a clipped sum', async (options, advice) =>
-  expect(accuracyRefusal(await sized(200, options))?.message).toMatch(advice),
+  expect(accuracyRefusal(await sizedSum(200, options))?.message).toMatch(advice),
 );
 
 test.each([
@@ -56,7 +41,7 @@ test.each([
 });
 
 test('a price says so if it is more than is left', async () => {
-  const refused = await sized(300, SCARCE);
+  const refused = await sizedSum(300, SCARCE);
   expect(accuracyRefusal(refused)?.message).not.toContain('is left');
   expect(accuracyRefusal({ ...refused, pricing: { ...refused.pricing!, leftRho: 0.02 } })?.message).toContain(
     "Only 2% of this period's budget is left",
@@ -72,8 +57,13 @@ test.each([
   expect(pricePowerOf(stub({ sums: [{ source: 'statement' }, sum] }))).toBe(power),
 );
 
-test('a bound that the user gave leaves no tail to guess', async () =>
-  expect(accuracyRefusal(await sized(300, SCARCE, 150))?.message).toMatch(/would give ±8%\. It needs less/));
+test('a bound that the user gave leaves no tail to guess', async () => {
+  const sized = await sizedSum(300, SCARCE);
+  const { aggregate, rho } = sized.budgets[0]!;
+  const bounded = { ...sized, known: { ...sized.known, given: new Map([[aggregate.sumKeys[1]!, 150]]) } };
+  const refusal = accuracyRefusal({ ...bounded, budgets: [evenBudget(aggregate, rho, bounded)] });
+  expect(refusal?.message).toContain('would give ±8%. It needs less');
+});
 
 /**
  * A count's half width is 1.96 over the root of its rho. It could take a tenth of the budget, and one Task may take
