@@ -237,10 +237,13 @@ const proposeTimes = (
   };
 };
 
-/** In a list of suppressions, a column such as "Suppression Reason" explains a row, and picks none. */
+/**
+ * In a list of suppressions, a column such as "Suppression Reason" explains a row, and picks none.
+ * The letters of "note" in "Do Not Email" are no such word, or people with an empty cell there would be revoked.
+ */
 const picksRows = (column: Column): boolean =>
   objectionIn(column) !== undefined &&
-  (isSwitch(column.cells) || !/reason|source|type|method|note|comment/.test(column.bare));
+  (isSwitch(column.cells) || !/reason|source|type|method|(?<!do)note|comment/.test(column.bare));
 
 export const proposeConsents = (
   values: readonly ColumnValues[],
