@@ -32,7 +32,7 @@ const staged = async ([head, ...rows]: readonly string[], reading: ConsentReadin
     shape: '',
     notes: [],
   } as const;
-  const { losses, notes, datedByFile } = await consentStaging(Date.parse(NOW), reading).stage(sql, table);
+  const { losses, notes, ...file } = await consentStaging(Date.parse(NOW), reading).stage(sql, table);
   const decided = await sql.rows('SELECT number, state, epoch_ms(time) AS ms FROM staged ORDER BY usage');
   const decisionsOf = (number: number): string =>
     decided
@@ -43,7 +43,7 @@ const staged = async ([head, ...rows]: readonly string[], reading: ConsentReadin
     decisions: rows.map((_, i) => decisionsOf(i + 1)),
     refusals: losses.map(({ column, reason, expected }) => `${column}: ${reason}: ${expected}`),
     notes: textsOf(notes),
-    datedByFile,
+    file,
   };
 };
 const granted = (time: string): string => `granted ${new Date(time).toISOString()}`;
@@ -260,6 +260,74 @@ describe('a mapping', () => {
       when,
     });
     expect(decisions).toEqual([revoked(time)]);
+  });
+
+  test('lets an objection revoke without a time, whatever else the row says', async () => {
+    const objections = [
+      { column: 'stop', isNot: ['False'] },
+      { column: 'tag', is: ['DNC', 'spam'], isNot: ['spam'] },
+      { column: 'left' },
+    ];
+    await expectDecisions('who;said;when;stop;tag;left', mapped({ objections }), {
+      [`a;yes;${MARCH};FALSE;vip;NULL`]: granted(MARCH),
+      [`a;yes;${MARCH};;spam;`]: granted(MARCH),
+      [`b;yes;${MARCH};by phone;;`]: revoked(NOW),
+      [`c;yes;${MARCH};;dnc;`]: revoked(NOW),
+      [`d;maybe;${MARCH};;;false`]: revoked(NOW),
+      [`a;no;${MARCH};true;;`]: revoked(MARCH),
+      [`a;;${MARCH};true;;`]: revoked(MARCH),
+    });
+    expect((await undated()).join('')).toBe('bcd');
+  });
+
+  test('takes a time under grantedAt as a grant, and a placeholder as none', async () => {
+    const reading = mapped({ state: undefined, time: undefined, grantedAt: ['confirmed', 'joined'] });
+    await expectDecisions('who;confirmed;joined', reading, {
+      [`a;${APRIL};${MARCH}`]: granted(APRIL),
+      [`a;never;${MARCH}`]: granted(MARCH),
+      'a;0000-00-00;': '',
+      'a;;': '',
+    });
+  });
+
+  test.each([
+    ['2026-12-01T10:00:00Z', undefined, '2026-12-01T10:00Z'],
+    ['2026-12-01 10:00', undefined, '2026-11-30T20:00Z'],
+    ['2026-12-01 10:00', 'Europe/Rome', '2026-12-01T09:00Z'],
+    ['2035-12-01 10:00', 'Europe/Rome', '2035-12-01T09:00Z'],
+  ])('keeps the end %s, in the zone %s, as %s at the earliest', async (until, timeZone, instant) => {
+    const rows = [`a;yes;${MARCH};;${until}`, `b;;;;${until}`, `c;yes;${MARCH};;${APRIL}`, `d;yes;${MARCH};;`];
+    const { file, notes } = await staged([HEAD, ...rows], mapped({ ...BOUNDS, timeZone }));
+    const ends = BigInt(Date.parse(instant));
+    expect(await sql.rows(`SELECT ends, is_only_end, ended_since FROM ${file.ends} ORDER BY number`)).toEqual([
+      { ends, is_only_end: false, ended_since: null },
+      { ends, is_only_end: true, ended_since: null },
+      { ends: null, is_only_end: false, ended_since: BigInt(Date.parse(MARCH)) },
+      { ends: null, is_only_end: false, ended_since: null },
+    ]);
+    expect(notes).toEqual(['2 rows end a consent at a time to come']);
+  });
+
+  test.each([
+    [undefined, false],
+    [['lacking'], false],
+    [['lacking', 'until'], true],
+  ])('with revokedAt %j, a file states ends: %s', async (revokedAt, statesEnds) => {
+    const { file } = await staged([HEAD, `a;yes;${MARCH};;`], mapped({ revokedAt }));
+    expect(file.ends !== undefined).toBe(statesEnds);
+  });
+
+  test.each([undefined, false, true])('with timeIsOwnAct %s, says whose times the file has', async (timeIsOwnAct) => {
+    const reading = mapped({ timeIsOwnAct, exportedAt: APRIL });
+    const { file } = await staged([HEAD, `own;yes;${MARCH};;`, 'exported;yes;;;'], reading);
+    expect(file.hasTimesOfActs).toBe(timeIsOwnAct ?? false);
+    expect(await sql.texts(`SELECT subject FROM ${file.datedByFile}`)).toEqual(['exported']);
+  });
+
+  test('notes ids that a spreadsheet has cut, which its mapping may accept', async () => {
+    const { notes } = await staged([HEAD, `123456789012345000000;no;${MARCH};;`], mapped({ revokedAt: ['end'] }));
+    expect(notes).toEqual(['the file has no column end', expect.stringMatching(/^the long ids in column who /)]);
+    expect(consentStaging(0, mapped({ accept: ['ids-cut'] })).rules.accept).toEqual(['ids-cut']);
   });
 
   test('alone can let an import skip rows', () => {

@@ -132,3 +132,22 @@ test.each<[string, Export, string[], RegExp?]>([
   const { states, questions } = await proposedFor(cells);
   expect([states, questions]).toEqual([expected, expect.stringMatching(question)]);
 });
+
+test('C4: a column gives its values in order, with a rare objection among many, and an empty column none', async () => {
+  const source = `(SELECT if(i = 2000, 'Opted Out', 'tag ' || i % 600) AS tags, ['b', 'a'][i % 2 + 1] AS kind, NULL AS nothing
+    FROM range(4000) t(i))`;
+  const columns = ['tags', 'kind', 'nothing'].map((name) => ({ name, type: 'VARCHAR', sql: name }));
+  const [tags, ...others] = await columnValues(sql, {
+    format: 'csv',
+    source,
+    number: '',
+    columns,
+    shape: '',
+    notes: [],
+  });
+  expect([tags?.values.length, tags?.values[0]]).toEqual([501, 'Opted Out']);
+  expect(others).toEqual([
+    { name: 'kind', values: ['a', 'b'] },
+    { name: 'nothing', values: [] },
+  ]);
+});
