@@ -1,12 +1,12 @@
 /** Each staged decision is stored, or counted with the reason why it does nothing (rule C4). */
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { StagedFile } from '@scs/ingest/staging';
 import { addDomain } from '../../store/database/schema.ts';
 import { CONSENTING } from '../../store/subjects/consents.ts';
 import { saveNaming } from '../../store/subjects/spellings.ts';
 import { journalTwins } from '../../store/subjects/twin-search.ts';
 import { hashOf, rolledBackTables, SUBJECT_KEY } from '../../testing/subject-tables.ts';
-import { loadConsents } from './consents.ts';
+import { loadConsents, loadRevocations } from './consents.ts';
 import { identifyStaged } from './staged-people.ts';
 
 const { sql, insert, lines, addSubjects, addRecords, temporaryTables } = await rolledBackTables();
@@ -30,15 +30,18 @@ const FILE: Omit<StagedFile, 'rows'> = {
 const yes = (name: string, time = 5, usage = 'marketing'): string => `'${name}', '${usage}', 'granted', ${time}`;
 const no = (name: string, time = 5, usage = 'marketing'): string => `'${name}', '${usage}', 'revoked', ${time}`;
 
-const load = async (...rows: string[]) => {
+const aStep = async (rows: readonly string[], file: Partial<StagedFile> = {}) => {
   await sql.run(
     `CREATE TEMP TABLE checked AS SELECT * REPLACE (epoch_ms(time) AS time)
        FROM (VALUES ${rows.map((row, i) => `(${i + 1}, ${row})`).join()}) t(number, subject, usage, state, time);
      CREATE TEMP VIEW staged AS FROM checked`,
   );
-  const staged = await identifyStaged(sql, { ...FILE, rows: BigInt(rows.length) }, SUBJECT_KEY);
+  const staged = await identifyStaged(sql, { ...FILE, ...file, rows: BigInt(rows.length) }, SUBJECT_KEY);
   const step = { sql, staged, subjectKey: SUBJECT_KEY, id: 1n, seen: { domain: '', digest: '' }, again: false };
-  const loaded = await loadConsents({ ...step, lastAccount: 0n, progress: () => undefined }, NOW);
+  return { ...step, lastAccount: 0n, progress: () => undefined };
+};
+const load = async (...rows: string[]) => {
+  const loaded = await loadConsents(await aStep(rows), NOW);
   await journalTwins(sql, SUBJECT_KEY, { named: 'FROM subjects' });
   return { ...loaded, notes: [...loaded.notes, ...(await loaded.laterNotes!())] };
 };
@@ -200,4 +203,64 @@ test.each([
 ])('a grant of %s beside the records of %s gets advice', async (written, known, advice) => {
   await addCustomers(known);
   expect((await load(yes(written))).notes).toEqual(like(advice));
+});
+
+test('notes count the revocations that reach twins apart from those that reach nobody', async () => {
+  await addCustomers('42', '7');
+  const { notes } = await load(no('0042'), no('07'), no('dan'), no('eve'));
+  expect(notes.map(({ code, text }) => `${code}: ${text}`)).toEqual([
+    'subjects-without-records: 2 of 4 subjects have no records here, so their consents match nobody yet',
+    'revocations-of-strangers: 2 revocations, first row 3, name subjects without records here; they are kept, but stop nobody whose records have another name',
+    'revocations-of-twins: 2 revocations, first row 1, name subjects without records here, and apply to subjects with near spellings of those names',
+  ]);
+  expect(await temporaryTables()).toEqual(['checked', 'entries', 'people']);
+});
+
+test.each<[Partial<StagedFile>, bigint]>([
+  [{ hasTimesOfActs: false }, 0n],
+  [{ datedByFile: "(SELECT 1 AS number, 'marketing' AS usage)" }, 0n],
+  [{ datedByFile: "(SELECT 2 AS number, 'marketing' AS usage)" }, 1n],
+])('only the time of her own act brings an erased person back: %j', async (file, rows) => {
+  await insert({ accounts: `(1, '${hashOf('ann')}')`, nameless: 'FROM accounts', erasures: '(1, 1, 50, 0)' });
+  expect(await loadConsents(await aStep([yes('ann', 60)], file), NOW)).toMatchObject({ rows });
+});
+
+describe('a file with ends', () => {
+  /** Ann's end moves from 200 to 300, Bob's row has only an end, Cem's repeats one that has passed, and Dan revokes. */
+  const aStepWithEnds = async () => {
+    await addCustomers('ann', 'bob', 'cem', 'dan');
+    await insert({ consent_ends: "(1, 'marketing', 5, 200), (3, 'marketing', 5, 50)" });
+    const ends = `(SELECT *, 'marketing' AS usage FROM (VALUES (1, 300, false, NULL), (2, 400, true, NULL), (3, NULL, false, 5), (4, NULL, false, NULL))
+      t(number, ends, is_only_end, ended_since))`;
+    return aStep([yes('ann'), no('bob', NOW), no('cem', 50), no('dan', 60)], { ends });
+  };
+  const storedEnds = () => lines('SELECT id, since, ends FROM consent_ends');
+
+  test('stores and journals them, and revokes for none of them', async () => {
+    const loaded = await loadConsents(await aStepWithEnds(), NOW);
+    expect(loaded).toMatchObject({ rows: 2n, duplicates: 1n });
+    expect(await added()).toEqual(['ann marketing true 5', 'dan marketing false 60']);
+    expect(await storedEnds()).toEqual(['1 5 300', '2 400 400', '3 5 50']);
+    expect(await Array.fromAsync(loaded.journaled)).toMatchObject([
+      { packed: [{ granted: false }, { granted: true }] },
+      { ends: expect.stringContaining('1 marketing 5 300') as unknown },
+    ]);
+  });
+
+  test('that is refused stores its revocations and new ends, and extends none', async () => {
+    const loaded = await loadRevocations(await aStepWithEnds(), NOW);
+    expect(loaded).toMatchObject({ rows: 2n, duplicates: 1n, notes: like(/^the file is refused, but 2 revocations/) });
+    expect(await added()).toEqual(['dan marketing false 60']);
+    expect(await storedEnds()).toEqual(['1 5 200', '2 400 400', '3 5 50']);
+    expect((await Array.fromAsync(loaded.journaled)).at(-1)).toMatchObject({ ends: '2 marketing 400 400' });
+  });
+});
+
+test.each([
+  [[yes('ann')], 0n, []],
+  [[no('ann'), no('ann', NOW)], 1n, [{ code: 'only-revocations-stored' }]],
+])('a refused file with %j has %s repeats, and the notes %j', async (rows, duplicates, notes) => {
+  await addCustomers('ann');
+  await insert({ consents: "(1, 'marketing', false, 5)" });
+  expect(await loadRevocations(await aStep(rows), NOW)).toMatchObject({ rows: duplicates, duplicates, notes });
 });

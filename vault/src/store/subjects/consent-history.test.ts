@@ -48,3 +48,16 @@ test('the counts of several reads are added and sorted', async () => {
     'marketing 2026-05 +0 -2',
   ]);
 });
+
+test('revocations of people who never counted are added over several reads, and left out if there are none', async () => {
+  await history([no(at('04-01'), 1), no(at('04-01'), 262_144), yes(at('05-01'), 2)]);
+  expect(await consentHistory(sql, '2026-03', at('06-15'))).toStrictEqual([
+    { usage: 'marketing', month: '2026-04', granted: 0, revoked: 0, uncounted: 2 },
+    { usage: 'marketing', month: '2026-05', granted: 1, revoked: 0 },
+  ]);
+});
+
+test('an end counts as a revocation once it has passed', async () => {
+  await insert({ consent_ends: `(1, 'marketing', 1, ${at('05-01')}), (2, 'marketing', 1, ${at('07-01')})` });
+  expect(await history([yes(1), yes(1, 2)])).toEqual(['marketing before +2 -0', 'marketing 2026-05 +0 -1']);
+});

@@ -34,10 +34,10 @@ const followed = async () => {
 
 test.each<[string, Entry[], number[]]>([
   ['nothing', [], [1, 2]],
-  ['records', ofKinds('records', 'undo', 'document', 'subject-key'), [1, 2]],
+  ['records', ofKinds('records', 'same-records', 'aliases', 'undo', 'document', 'subject-key'), [1, 2]],
   ['a task', ofKinds('request', 'cohort', 'reserve', 'open', 'refresh', 'output', 'commit', 'use'), [1, 2]],
   ['a task that fails', ofKinds('incidents', 'release'), [1, 2]],
-  ['other work', ofKinds('join', 'batch', 'activate', 'replenish', 'dividends'), [1, 2]],
+  ['other work', ofKinds('join', 'terms', 'batch', 'activate', 'replenish', 'dividends'), [1, 2]],
   [
     'a rewarded receipt',
     ofKinds('attachment', 'verdicts', 'accruals', 'wallet-owner', 'wallets', 'hold-end', 'offer'),
@@ -56,6 +56,8 @@ test.each<[string, Entry[], number[]]>([
 test.each<[string, Entry[], number[]]>([
   ['imported consents, as the table has them', [imported('2 marketing true 5,7 marketing false 4')], [1, 7]],
   ['an import between decisions', [decided(1n, false), imported('7 marketing true 5'), decided(3n, true)], [2, 3, 7]],
+  ['new twins', [['twins', { table: 'twins', rows: '2 false,7 true' }]], [1, 7]],
+  ['imported ends', [['consents', { ends: '2 marketing 5 9,7 marketing 5 9' }]], [1, 7]],
   ['an empty import', [imported('')], [1, 2]],
   ['a loss of entries', [imported(''), ['lost', {}]], RELOADED],
 ])('C4: only a read follows %s', async (_, entries, ids) => {
@@ -93,4 +95,44 @@ test('C4: under a legal basis, the writer follows an objection to another usage,
     return [...(await followDecisions(sql, 'marketing', roll))!.ids()];
   };
   expect([await after(false, 6), await after(true, 7)]).toEqual([RELOADED, [3, ...RELOADED]]);
+});
+
+test.each<[string, Entry]>([
+  ['her own', decided(3n, false)],
+  ['an imported', imported('3 marketing false 6')],
+])('C4: %s revocation takes out a twin, and nobody else is judged again', async (_, entry) => {
+  await insert({ name_keys: "(3, '~42'), (7, '~42')", twins: '(3, false), (7, true)' });
+  const roll = await readRoll(sql, 'marketing', undefined);
+  expect(roll).toMatchObject({ hasBasis: false, hasTwins: true, ends: undefined });
+  await insert({ consents: "(3, 'marketing', false, 6), (8, 'marketing', false, 6)" });
+  await appendJournal(sql, ...entry);
+  expect([...(await readRoll(sql, 'marketing', roll)).subjects.ids()]).toEqual([8]);
+});
+
+test('C4: a roll drops each consent at its end, and a clock that is set back revives none', async () => {
+  await insert({ consent_ends: "(7, 'marketing', 5, 20), (8, 'marketing', 5, 30)" });
+  let roll = await readRoll(sql, 'marketing', undefined, 19);
+  const seen = [];
+  for (const now of [19, 20, 10, 30]) {
+    roll = await readRoll(sql, 'marketing', roll, now);
+    seen.push({ ...roll.ends, ids: [...roll.subjects.ids()] });
+  }
+  expect(seen).toEqual([
+    { clock: 19, next: 20, ids: [7, 8] },
+    { clock: 20, next: 30, ids: [8] },
+    { clock: 20, next: 30, ids: [8] },
+    { clock: 30, next: Infinity, ids: [] },
+  ]);
+  expect(roll).toMatchObject({ hasBasis: false, hasTwins: false });
+  expect([...(await readRoll(sql, 'marketing', undefined, 20)).subjects.ids()]).toEqual([8]);
+});
+
+test.each([
+  [20_000, 19, [1, 2]],
+  [20_001, 19, RELOADED],
+  [20_001, 20, [1, 2]],
+])('C4: %i ends at 20, after a roll of %i, give %j', async (count, clock, ids) => {
+  await insert({ consent_ends: `SELECT 100 + i, 'marketing', 5, 20 FROM range(${count}) t(i)` });
+  const { subjects } = await readRoll(sql, 'marketing', { ...ROLL, ends: { clock, next: 20 } }, 20);
+  expect([...subjects.ids()]).toEqual(ids);
 });

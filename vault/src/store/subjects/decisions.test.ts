@@ -2,17 +2,32 @@ import { beforeEach, expect, test } from 'vitest';
 import type { ConsentEntry } from '@scs/protocol/rules';
 import { CATALOGUE, copiedIn } from '../../testing/a-store.ts';
 import { duringNextCommit } from '../../testing/paused-writer.ts';
-import { committedTables, hashOf, SUBJECT_KEY, type Rows } from '../../testing/subject-tables.ts';
+import { committedTables, hashOf, RECORDS, SUBJECT_KEY, type Rows } from '../../testing/subject-tables.ts';
 import { Writer } from '../writer.ts';
 import { Decisions } from './decisions.ts';
+import { keysOfName } from './twins.ts';
 
-const EMPTIED = ['consents', 'own_revocations', 'erasures', 'returns', 'spellings', 'name_keys', 'twins'];
-const { store, folder, insert, lines, addSubjects, journaled } = await committedTables(EMPTIED);
-const writer = new Writer({
-  database: store.database,
-  copy: copiedIn(folder).journalCopy?.(store.keys),
-  records: () => ({ domains: [], catalogue: CATALOGUE, subjectKey: SUBJECT_KEY }),
-});
+const EMPTIED = [
+  'consents',
+  'own_revocations',
+  'erasures',
+  'returns',
+  'spellings',
+  'name_keys',
+  'twins',
+  'own_grants',
+  'nameless',
+  'aliases',
+  RECORDS,
+];
+const { store, sql, folder, insert, lines, addSubjects, addRecords, journaled } = await committedTables(EMPTIED);
+const aWriter = (): Writer =>
+  new Writer({
+    database: store.database,
+    copy: copiedIn(folder).journalCopy?.(store.keys),
+    records: () => ({ domains: [], catalogue: CATALOGUE, subjectKey: SUBJECT_KEY }),
+  });
+const writer = aWriter();
 const decisions = new Decisions(writer, SUBJECT_KEY, () => 100);
 beforeEach(async () => {
   await addSubjects(['ann', 'xy', 'XY', 'bob']);
@@ -70,6 +85,64 @@ test.each([
 test("C4: a decision gets a later time than a twin's, whatever the clock says", async () => {
   for (const entry of [yes('XY', 20), no('xy'), yes('XY')]) await decisions.record(entry);
   expect(await stored()).toEqual(['2 false 21', '3 true 20', '3 true 22']);
+});
+
+/** Returns the entries that the decision adds to the journal. */
+const journaledBy = async (entry: ConsentEntry): Promise<readonly unknown[]> => {
+  const { length } = await journaled();
+  await decisions.record(entry);
+  return (await journaled()).slice(length);
+};
+
+test('C4: only her first revocation stores and journals the keys by which a later twin finds it', async () => {
+  const keys = await keysOfName(sql, 'ann', SUBJECT_KEY);
+  const entries = [
+    ...(await journaledBy(yes('ann'))),
+    ...(await journaledBy(no('ann'))),
+    ...(await journaledBy(no('ann'))),
+  ];
+  const withoutKeys: unknown = expect.not.objectContaining({ keys: expect.anything() as unknown });
+  expect(entries).toEqual([withoutKeys, expect.objectContaining({ keys }), withoutKeys]);
+  expect(await lines('SELECT key FROM name_keys WHERE id = 1')).toEqual(keys);
+  expect(await lines('FROM own_grants')).toEqual(['1 marketing 10']);
+});
+
+test("C4: a newcomer's decision follows those of her twins, and the journal has the twins after her account", async () => {
+  await decisions.record(yes('ann', 20));
+  expect(await journaledBy(no('Ann'))).toMatchObject([
+    { kind: 'consent', account: 5n, time: 21n },
+    { kind: 'twins', table: 'name_keys' },
+    { kind: 'twins', rows: '1 false,5 false' },
+    { kind: 'aliases' },
+  ]);
+});
+
+test("C4: a twin's decision notes the records that she has got without an import", async () => {
+  await addRecords([2]);
+  expect(await journaledBy(yes('xy'))).toMatchObject([
+    { kind: 'consent' },
+    { kind: 'twins', table: 'name_keys' },
+    { kind: 'twins', rows: '2 true' },
+  ]);
+});
+
+test("C4: an erased person's revocation stores neither her name nor keys", async () => {
+  await insert({ accounts: `(5, '${hashOf('cem')}')`, nameless: `(5, '${hashOf('cem')}')`, erasures: '(5, 1, 20, 0)' });
+  expect(await journaledBy(no('cem'))).toMatchObject([{ account: 5n, granted: false, time: 21n }]);
+  expect(await lines('SELECT id FROM subjects WHERE id = 5 UNION ALL SELECT id FROM name_keys WHERE id = 5')).toEqual(
+    [],
+  );
+});
+
+test('C4: a decision gives an account its name back after a restore, and finds its twins first', async () => {
+  await insert({ accounts: `(5, '${hashOf('a-nn')}')`, nameless: `(5, '${hashOf('a-nn')}')` });
+  // A writer remembers that everybody has a name, until the Vault starts again.
+  await new Decisions(aWriter(), SUBJECT_KEY, () => 100).record(no('a-nn'));
+  expect((await journaled()).slice(-3)).toMatchObject([
+    { kind: 'twins', table: 'name_keys' },
+    { kind: 'twins', rows: '1 false,5 false' },
+    { kind: 'consent', account: 5n },
+  ]);
 });
 
 test("B8: a newcomer's revocation journals the account", async () => {

@@ -2,6 +2,7 @@ import { beforeEach, expect, test } from 'vitest';
 import { DOMAIN } from '../../testing/a-store.ts';
 import { committedTables, RECORDS } from '../../testing/subject-tables.ts';
 import { keyHashSql, shortHashSql } from '../imports/record-keys.ts';
+import { hashedPurchase, purchaseOf } from '../receipts/purchases.ts';
 import { dropDocument } from './document-rows.ts';
 import {
   addDocument,
@@ -113,3 +114,21 @@ test.each([
     expect(await lines('SELECT id, account, claimed, due FROM parse_tasks')).toEqual([task, '2 0xa claim 9']);
   },
 );
+
+test.each([
+  ['kept', 1, true],
+  ['kept', 0, false],
+  ['read', 1, false],
+])('K4: a removed receipt that was %s, with the score %i, leaves its purchase: %s', async (state, score, leaves) => {
+  await insert({
+    documents: documents(1, 2),
+    receipts: `SELECT id, 1, '${state}', NULL, '{}', NULL, json_object('total', {value: id, confidence: 0}), '' FROM documents`,
+    'parse_tasks (task, subject, id, time, by_person, due, bare, score)': `SELECT 't', 1, id, 0, true, 9, '', ${score} FROM receipts`,
+  });
+  expect(await removeDocument(store, 'ann', 'd2')).toBe(true);
+  const purchase = hashedPurchase(purchaseOf({ total: { value: 2, confidence: 0 } }, {}), 1n, store.keys.subjectKey);
+  expect(await lines('SELECT id, removed_purchase FROM parse_tasks')).toEqual([
+    '1 null',
+    `2 ${leaves ? JSON.stringify(purchase) : null}`,
+  ]);
+});

@@ -4,8 +4,8 @@ import type { SubjectNaming } from '@scs/protocol/resources';
 import { NAMING_RULES } from '@scs/ingest';
 import { committedTables, RECORDS, type Rows } from '../../testing/subject-tables.ts';
 import { CONSENTING } from './consents.ts';
-import { useNaming } from './naming.ts';
-import { savedNaming } from './spellings.ts';
+import { journalMissingNames, journalNameOf, journalNamesOfImport, useNaming } from './naming.ts';
+import { declaresCodes, savedNaming } from './spellings.ts';
 
 const EMPTIED = [
   RECORDS,
@@ -18,6 +18,7 @@ const EMPTIED = [
   'journal',
   'name_keys',
   'twins',
+  'aliases',
 ];
 const { store, sql, insert, lines, addSubjects, addRecords, journaled, temporaryTables } =
   await committedTables(EMPTIED);
@@ -74,4 +75,51 @@ test('C4: a new naming copies no wish, and makes twins of the accounts that shar
   expect(await lines(`FROM ${CONSENTING}`, { usage: 'marketing' })).toEqual([]);
   expect(await lines('SELECT id, granted FROM consents')).toEqual(['1 false', '2 true']);
   expect(await temporaryTables()).toEqual([]);
+});
+
+test('codes count as declared only while the manifest says so', async () => {
+  await addSubjects(['ann']);
+  const declared = [await declaresCodes(sql)];
+  for (const naming of [undefined, { kind: 'code' } as const, undefined, EMAIL]) {
+    await useNaming(store, naming);
+    declared.push(await declaresCodes(sql));
+  }
+  expect(declared).toEqual([false, false, true, false, false]);
+});
+
+test('B8: a new naming journals the aliases that it changes', async () => {
+  await addSubjects(['Ann@x.org']);
+  await insert({ aliases: "(1, NULL, 'earlier', false, 'none')" });
+  await useNaming(store, EMAIL);
+  expect(await journaled()).toMatchObject([{ kind: 'aliases' }]);
+});
+
+const TWINS = [
+  { kind: 'twins', table: 'name_keys' },
+  { kind: 'twins', table: 'twins', rows: '1 false,2 false' },
+];
+test('B8: the first start journals the missing twins and aliases, and later ones search no more', async () => {
+  await addSubjects(['ann', 'Ann']);
+  await journalMissingNames(store);
+  await addSubjects(['07', '7'], 3);
+  await journalMissingNames(store);
+  expect(await journaled()).toMatchObject([...TWINS, { kind: 'aliases' }]);
+});
+
+test.each<[string, () => Promise<void>]>([
+  ['a step', () => journalNameOf(sql, store.keys.subjectKey, 2n)],
+  [
+    'an import',
+    async () => {
+      await sql.run(
+        'CREATE TEMP TABLE people AS SELECT id, subject AS name, NULL AS spelling, subject AS former FROM subjects WHERE id <> 1',
+      );
+      await journalNamesOfImport(sql, store.keys.subjectKey, 1n);
+      await sql.dropTables('people');
+    },
+  ],
+])("B8: %s journals a new name's alias and twins", async (_, step) => {
+  await addSubjects(['ann', 'Ann']);
+  await store.database.write(step);
+  expect(await journaled()).toMatchObject([{ kind: 'aliases' }, ...TWINS]);
 });

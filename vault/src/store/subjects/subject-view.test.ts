@@ -31,6 +31,8 @@ const { store, insert, addSubjects, addRecords } = await committedTables(
     'cohort_changes',
     'documents',
     'subject_keys',
+    'erasures',
+    'consent_ends',
   ],
   { catalogue: { ...CATALOGUE, canonicalAttributes } },
 );
@@ -165,6 +167,37 @@ test('the uses are the tasks that charge the subject, and the accesses those to 
   expect(await readSubjectUses(store, 'ann')).toEqual(expected);
   const { uses, spendings, accesses } = await exportOf('ann');
   expect({ uses: await all(uses), spendings, accesses: await all(accesses) }).toEqual(expected);
+});
+
+test('a returned person sees only the uses and accesses after her erasure, and the owner all', async () => {
+  await insert({
+    reservations: `SELECT id, 't' || id, '${DOMAIN}', 'marketing', 'x', '', 10, 8, 'committed', 0, 0, 0, '', '', '', '', false, NULL
+      FROM range(1, 3) t(id)`,
+    cohort_steps: 'SELECT id, id, usage, NULL FROM reservations',
+    cohort_changes: 'SELECT id, id, 0, 1 << 1, 0 FROM reservations',
+    access: "(5, 'seen', NULL, 1, 'subject'), (6, 'seen', NULL, 1, 'subject')",
+    erasures: '(1, 1, 5, 1)',
+  });
+  const own = { uses: [{ task: 't2' }], accesses: [{ time: at(6) }] };
+  const { uses, accesses } = await exportOf('ann');
+  expect([await readSubjectUses(store, 'ann'), { uses: await all(uses), accesses: await all(accesses) }]).toMatchObject(
+    [own, own],
+  );
+  expect(await readSubjectView(store, 'ann')).toMatchObject({
+    uses: [{ task: 't1' }, { task: 't2' }],
+    accesses: [{ time: at(5) }, { time: at(6) }],
+  });
+});
+
+test('a passed end is a revocation in the history', async () => {
+  await insert({
+    consents: "(1, 'marketing', true, 5)",
+    consent_ends: "(1, 'marketing', 5, 9), (2, 'marketing', 5, 8)",
+  });
+  expect((await readSubjectConsents(store, 'ann')).history).toMatchObject([
+    { state: 'granted', time: at(5) },
+    { state: 'revoked', time: at(9) },
+  ]);
 });
 
 test('the view has the latest 10,000 entries, and names what it has cut', async () => {

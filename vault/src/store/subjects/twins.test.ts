@@ -8,7 +8,16 @@ import { sameFormSql } from './name-forms.ts';
 import { ANY_CASE, saveNaming } from './spellings.ts';
 import { standingOf } from './standing.ts';
 import { journalTwins } from './twin-search.ts';
-import { hearersSql } from './twins.ts';
+import {
+  hearersSql,
+  keysOfName,
+  NameKey,
+  namesNearErased,
+  namesOfErased,
+  replayTwins,
+  TwinsEntry,
+  twinsOfAccount,
+} from './twins.ts';
 
 const { sql, insert, lines, addSubjects, addRecords, temporaryTables } = await rolledBackTables();
 const search = () => journalTwins(sql, SUBJECT_KEY, { named: 'FROM subjects' });
@@ -120,4 +129,43 @@ test('C4: a national number that was erased without a kind reaches the full numb
   await addSubjects(['+49301234567'], 2);
   await search();
   expect(await lines(`FROM ${hearersSql('id = 2')}`)).toEqual(['2 1']);
+});
+
+test('C4: where codes are declared, two spellings of an address with records are two people', async () => {
+  await saveNaming(sql, { kind: 'code', declaresCodes: true });
+  await addSubjects(['A@x.org', 'a@x.org', 'b@x.org']);
+  await addRecords([1, 2]);
+  await search();
+  expect([await twinsOfAccount(sql, 2n), await hearsAccountOne()]).toEqual([[1n], false]);
+});
+
+test('B8: the keys of a name never change, because they are stored and journaled', async () => {
+  const keys = await keysOfName(sql, 'P.at@X.org', SUBJECT_KEY);
+  expect(keys).toEqual([`=${hashOf('=p.at@x.org').slice(0, 16)}`, `~${hashOf('~patxorg').slice(0, 16)}`]);
+  const malformed = [`x${keys[0]}`, `${keys[0]}0`, '=0'];
+  expect([...keys, ...malformed].filter((key) => NameKey.safeParse(key).success)).toEqual(keys);
+});
+
+test("B8: a replay adds keys, and replaces what is known of a twin's records", async () => {
+  const key = `~${'a1'.repeat(8)}`;
+  await insert({ twins: '(12, true), (13, false), (14, true)' });
+  await replayTwins(sql, TwinsEntry.parse({ table: 'twins', rows: '12 false,13 true' }));
+  await replayTwins(sql, TwinsEntry.parse({ table: 'name_keys', rows: `12 ${key},14 ${key}` }));
+  expect(await lines('FROM twins')).toEqual(['12 false', '13 true', '14 true']);
+  expect(await lines('FROM name_keys')).toEqual([`12 ${key}`, `14 ${key}`]);
+  for (const rows of ['x12 true', '12 truer'])
+    await expect(replayTwins(sql, { table: 'twins', rows })).rejects.toThrow('malformed row');
+});
+
+test("C4: an erased person's other spellings are listed, until she grants under them", async () => {
+  await addSubjects(['A@x.org', 'a@x.org', '0042', '42', '042']);
+  await addRecords([4]);
+  await search();
+  const near = (subject: string) => namesNearErased(sql, { subject, subjectKey: SUBJECT_KEY });
+  const listed = async () => [await namesOfErased(sql), await namesNearErased(sql)];
+  expect(await listed()).toEqual([[], []]);
+  await insert({ erasures: '(1, 1, 5, 0), (3, 2, 5, 0)' });
+  expect([...(await listed()), await near('0042'), await near('A@x.org')]).toEqual([['a@x.org'], ['42'], ['42'], []]);
+  await insert({ own_grants: "(2, 'marketing', 6), (4, 'marketing', 6)" });
+  expect(await listed()).toEqual([[], []]);
 });
