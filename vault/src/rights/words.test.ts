@@ -14,7 +14,7 @@ const wordsUnder = (privacy: Parameters<typeof aPolicyWith>[0], manifest = manif
     genesis,
     manifest,
     now,
-    store: { vault: 'alder/shoppers', storedColumns: new Map() },
+    store: { vault: 'alder/shoppers', storedColumns: new Map(), catalogue: genesis.catalogue },
   } as unknown as RightsContext);
 };
 
@@ -44,4 +44,10 @@ test.each([
 ])('C4, B9: under %j, a Vault with sharedNoise %j ends its rules with "%s"', (privacy, sharedNoise, words) => {
   const { policy } = wordsUnder(privacy, manifestOf({ sharedNoise }));
   expect(policy.at(-1)!.sentences.join()).toContain(words);
+});
+
+test('K4: only a Vault that reads receipts tells the page their vocabulary', () => {
+  expect(wordsUnder({})).not.toHaveProperty('vocabulary');
+  const { vocabulary = {} } = wordsUnder({}, manifestOf({ receipts: {} }));
+  expect(Object.keys(vocabulary)).toEqual(['merchant', 'city', 'item']);
 });

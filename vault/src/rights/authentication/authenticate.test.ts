@@ -124,3 +124,23 @@ test("K6: a change of wallet counts the caller's key and the old key as signers,
   expect(authenticator.signersOf(requestBy(own, added, old))).toEqual([address, actorKey('ben').address]);
   expect(() => authenticator.signersOf(requestBy(added, old))).toThrow(RequestRefused);
 });
+
+test("a request's key is the one that signed it or opened its session, and an issuer's token has none", async () => {
+  const { authenticator, callerOf } = aService();
+  const own = signedBy('auditor');
+  await callerOf(own);
+  const session = authenticator.openSession(requestWith(own));
+  const others = [session, await issuer.token({ sub: 'ann' })].map((token) => ({ authorization: `Bearer ${token}` }));
+  const keys = [own, ...others, {}].map((headers) => authenticator.keyOf(requestWith(headers)));
+  expect(keys).toEqual([publicKey, publicKey, undefined, undefined]);
+});
+
+test('only a request with a token, and without a signature, ends that token', async () => {
+  const { authenticator, callerOf } = aService();
+  const bearer = { authorization: `Bearer ${await issuer.token({ sub: 'ann' })}` };
+  for (const headers of [{}, { ...signedBy('auditor'), ...bearer }])
+    expect(() => authenticator.endSession(requestWith(headers))).toThrow('NotPermitted');
+  expect(await callerOf(bearer)).toEqual({ kind: 'subject', subject: 'ann' });
+  authenticator.endSession(requestWith(bearer));
+  expect(await callerOf(bearer)).toBe('Unauthenticated');
+});

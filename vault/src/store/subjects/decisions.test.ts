@@ -134,6 +134,18 @@ test("C4: an erased person's revocation stores neither her name nor keys", async
   );
 });
 
+test("C4: an erased person's grant gives her account its name again", async () => {
+  await insert({ accounts: `(5, '${hashOf('cem')}')`, nameless: `(5, '${hashOf('cem')}')`, erasures: '(5, 1, 20, 0)' });
+  await decisions.record(yes('cem'));
+  expect(await lines('SELECT subject FROM subjects WHERE id = 5')).toEqual(['cem']);
+});
+
+test("C2: during an import, a twin's decision leaves the twins to that import", async () => {
+  await addRecords([2]);
+  await writer.runAside('import records', () => decisions.record(yes('xy')));
+  expect([await stored(), await lines('FROM twins')]).toEqual([['2 true 100'], ['2 false', '3 false']]);
+});
+
 test('C4: a decision gives an account its name back after a restore, and finds its twins first', async () => {
   await insert({ accounts: `(5, '${hashOf('a-nn')}')`, nameless: `(5, '${hashOf('a-nn')}')` });
   // A writer remembers that everybody has a name, until the Vault starts again.

@@ -15,7 +15,7 @@ import {
 
 const { sql, insert, lines, addSubjects, addRecords, journaled, temporaryTables } = await rolledBackTables();
 const search = (how: TwinSearch = { named: 'FROM subjects' }) => Array.fromAsync(updateTwins(sql, SUBJECT_KEY, how));
-const keyOf = (form: string): string => form[0] + hashOf(form).slice(0, 16);
+const keyOf = (form: string): string => form.charAt(0) + hashOf(form).slice(0, 16);
 const keyed = () => lines('SELECT DISTINCT id FROM name_keys');
 const twins = () => lines('FROM twins');
 

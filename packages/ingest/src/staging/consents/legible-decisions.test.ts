@@ -8,7 +8,7 @@ import { ImportError } from '../../import-error.ts';
 import type { TableHost } from '../table.ts';
 import { legibleDecisions } from './legible-decisions.ts';
 
-const refuse = (): Promise<never> => Promise.reject(new ImportError('FileUnreadable', 'it is damaged'));
+const refuse = (): Promise<never> => Promise.reject(new ImportError('FormatInvalid', 'it is damaged'));
 /** This host refuses every file, so that each line is read by itself. */
 const HOST: TableHost = { database: { read: refuse }, writeCopy: refuse, hasFreeSpace: () => Promise.resolve(true) };
 const TIME = '2026-03-01T10:00:00';
