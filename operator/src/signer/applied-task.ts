@@ -4,7 +4,7 @@ import { parseWithSchema, ScsError } from '@scs/client/core';
 import { canonicalSpec, questionId } from '@scs/client/submit';
 import type { Task } from '@scs/protocol/resources';
 import { isRecord } from '../kube/errors.ts';
-import { formerlyHashed } from './legacy/former-ids.ts';
+import { formerlyHashed, namesFormerQuorum } from './legacy/former-ids.ts';
 
 /** The client checks the spec when it plans it. */
 export type AppliedTask = Omit<Task, 'spec'> & { readonly spec: Readonly<Record<string, unknown>> };
@@ -44,6 +44,15 @@ export const recognizerOf = (task: AppliedTask): ((record: Identity) => boolean)
       formerlyHashed(spec, record).some((hashed) => isOwn(hashOf(task, hashed)));
     return record.name === task.metadata.name && (isOwn(id) || specs.some(hasFormerId));
   };
+};
+
+/** Gives the fields by which a record is recognized as that of the Task's question, also after an edit. */
+export const recognitionOf = (
+  task: AppliedTask,
+  record: Identity | undefined,
+): Pick<Identity, 'meaning' | 'namesFormerQuorum'> => {
+  const id = idOf(task);
+  return { meaning: record && record.id !== id ? id : undefined, namesFormerQuorum: namesFormerQuorum(task.spec) };
 };
 
 export const timingOf = ({ spec }: AppliedTask): { schedule: string | undefined; timeZone: string | undefined } => ({

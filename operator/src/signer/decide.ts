@@ -18,9 +18,8 @@ import { isApiError } from '../kube/errors.ts';
 import type { Secret } from '../kube/objects.ts';
 import { ownerUid } from '../kube/owner.ts';
 import { sameJson } from '../kube/same-json.ts';
-import { costOf, idOf, isShownReady, timingOf, type AppliedTask } from './applied-task.ts';
+import { costOf, idOf, isShownReady, recognitionOf, timingOf, type AppliedTask } from './applied-task.ts';
 import { seemsFailed, type Dependents, type Observed, type Sighting } from './gather.ts';
-import { namesFormerQuorum } from './legacy/former-ids.ts';
 import { signedTaskGone } from './masters/group.ts';
 import { answered, progressOfError, progressOfFailure, progressOfSigned, type Progress } from './progress.ts';
 import { isRecordOf, VALID_SECONDS, type Failure, type QuestionRecord, type Step } from './records.ts';
@@ -79,9 +78,7 @@ const withRetryNow = (record: QuestionRecord, task: AppliedTask): QuestionRecord
  */
 export const decideRecord = ({ task, record, refusal, failed }: Observed, nowMs: number): Action | undefined => {
   const isRecorded = record && isRecordOf(task, record);
-  const id = idOf(task);
-  const meaning = record?.id === id ? undefined : record && id;
-  const question = { meaning, namesFormerQuorum: namesFormerQuorum(task.spec) };
+  const question = recognitionOf(task, record);
   const identity = { taskUid: task.metadata.uid, generation: task.metadata.generation!, ...question };
   if (!refusal && (!isRecorded || record.isAuthorUnknown)) {
     const asked = withTiming(record ? withRetryNow(record, task) : newRecord(task), timingOf(task), nowMs);
@@ -90,7 +87,7 @@ export const decideRecord = ({ task, record, refusal, failed }: Observed, nowMs:
   // A Task from a backup may be older than the restored policy. It gets an answer that is paid for.
   if (record && !isRecorded && isPaid(record)) return save({ ...record, ...identity, isAuthorUnknown: true }, record);
   // After an edit, nothing could tell any more which question a former id stands for.
-  if (isRecorded && (record.meaning !== meaning || record.namesFormerQuorum !== question.namesFormerQuorum))
+  if (isRecorded && (record.meaning !== question.meaning || record.namesFormerQuorum !== question.namesFormerQuorum))
     return save({ ...record, ...question }, record);
   const news = failed.find(({ newFailure }) => newFailure);
   return news && save(withStep(news.record, { ...news.step, failure: news.newFailure }), news.record);

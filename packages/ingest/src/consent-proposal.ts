@@ -3,7 +3,7 @@
  * and value are both known to mean yes, and no other column is in doubt. Otherwise it asks.
  */
 import type { ConsentKind, ConsentMapping } from '@scs/protocol/resources';
-import { columnFinder } from './column-names.ts';
+import { columnFinder, wordsOf } from './column-names.ts';
 import { consentFieldsOf, EMPTY_CELLS } from './consent-mapping.ts';
 import { isEnd, timeReader } from './consent-times.ts';
 import {
@@ -237,13 +237,12 @@ const proposeTimes = (
   };
 };
 
-/**
- * In a list of suppressions, a column such as "Suppression Reason" explains a row, and picks none.
- * The letters of "note" in "Do Not Email" are no such word, or people with an empty cell there would be revoked.
- */
+/** "note" must be a word. Otherwise "Do Not Email" would explain rows, and people with an empty cell be revoked. */
+const EXPLANATION = /reason|source|type|method|\bnotes?\b|comment/;
+
+/** In a list of suppressions, a column such as "Suppression Reason" explains a row, and picks none. */
 const picksRows = (column: Column): boolean =>
-  objectionIn(column) !== undefined &&
-  (isSwitch(column.cells) || !/reason|source|type|method|(?<!do)note|comment/.test(column.bare));
+  objectionIn(column) !== undefined && (isSwitch(column.cells) || !EXPLANATION.test(wordsOf(column.name).join(' ')));
 
 export const proposeConsents = (
   values: readonly ColumnValues[],
