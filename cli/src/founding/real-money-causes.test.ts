@@ -40,7 +40,7 @@ const SIMULATED =
 const noStake = (role: string): string =>
   `A proven lie would cost ${role}s no stake. Set policy.economy.stakes.${role}: docs/concepts/economics.md#choosing-the-stakes.`;
 
-/** What mainnet and a rehearsal say of the group, in that order. */
+/** The verdicts of mainnet and of a rehearsal on the group, in that order. */
 const verdictsOn = async (change: Partial<Genesis>, delay?: bigint, folders: string[] = []) => [
   await failureOf(() => requireFitForMoney(aGroup(MAINNET, change, delay), folders)),
   rehearsalLines(aGroup(TESTNET, change, delay), folders),

@@ -1,4 +1,4 @@
-/** What `--consents --check` prints (docs/reference/consents.md, "Checking an export"). */
+/** The output of `--consents --check` (docs/reference/consents.md, "Checking an export"). */
 import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
