@@ -35,9 +35,9 @@ const statementWith = (...given: Parameters<typeof sourcesWith>) => statementOf(
 
 test('without a cluster, the entries and their totals lead from the opening to the close', () => {
   const movements: Movement[] = [
-    { ...MOVED, kind: 'deposit', balance: parseSym('7'), debt: -parseSym('3') },
+    { ...MOVED, kind: 'deposit', balance: parseSym('7'), debt: 0n - parseSym('3') },
     { ...aBatch(2, '7'), debt: parseSym('1') },
-    { ...MOVED, kind: 'deposit', balance: parseSym('1.5'), debt: -parseSym('1') },
+    { ...MOVED, kind: 'deposit', balance: parseSym('1.5'), debt: 0n - parseSym('1') },
   ];
   const opening = { ...POINT, debt: parseSym('3') };
   const closing = { ...POINT, seconds: 62n, balance: parseSym('1.5') };
