@@ -30,7 +30,8 @@ const event = (name: string, fields: Readonly<Record<string, bigint | number>>) 
 const stateAfter = (before: State, [kind, amount]: Happening): State => {
   const { balance, debt, sequence, nextBatch } = before;
   const sent = { ...before, sequence: sequence + 1, events: [] };
-  const [repaid, taken] = [least(debt, amount), least(balance, amount)];
+  const repaid = least(debt, amount);
+  const taken = least(balance, amount);
   if (kind === 'idle') return sent;
   if (kind === 'write-off') return { ...before, debt: 0n, events: [] };
   if (kind === 'withdrawal')
@@ -65,7 +66,8 @@ export const anEscrowNode = async (happenings: Readonly<Record<number, Happening
   const { newest = 64, initialised = 4, oldest = 0, kept = oldest, failsWith } = options;
   const states = [EMPTY];
   for (let version = 1; version <= newest; version++) {
-    const [before, happening] = [states.at(-1)!, happenings[version]];
+    const before = states.at(-1)!;
+    const happening = happenings[version];
     states.push(happening ? stateAfter(before, happening) : { ...before, events: [] });
   }
   const timeOf = (version: number): string => `${BigInt(version) * HOUR_SECONDS * 1_000_000n}`;

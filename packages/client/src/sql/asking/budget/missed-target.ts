@@ -192,7 +192,8 @@ export const targetNotes = (
     const median = errorBy(ofMedianRow, budget);
     return median.lasting > TARGET_ERROR.missed * judged(budget).lasting ? median : undefined;
   });
-  const [said, ofMedian] = [miss, ofSmallCells].map((one) => one && withShortage(one, target, spentRho));
+  const said = miss && withShortage(miss, target, spentRho);
+  const ofMedian = ofSmallCells && withShortage(ofSmallCells, target, spentRho);
   return {
     missedTarget: said && withAdvice(noteOf('target-missed', msg`The error is ${said.text}`), said.fault, said.remedy),
     smallCells:
