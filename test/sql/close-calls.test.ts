@@ -61,6 +61,33 @@ test.each(['n / 202', 'floor(n / 202.0)', 'width_bucket(n, 0, 808, 4) - 1'])(
   },
 );
 
+// The cells' noise has a deviation of about 20 people. In truth, only the buckets of 200 and 600 have cells.
+test.each([1, 20])('every bucket of %i people holds its true count of cells', async (width) => {
+  const text = `WITH shops AS (${CELLS}) SELECT count(*), n / ${width} FROM shops GROUP BY 2`;
+  const { drawn } = await trial.read({ text, name: 'It' }, { budget: 10, seed: '1', runs: RUNS }, ({ statements }) =>
+    statements[0]!.result.rows.map(([count, bucket]) => ({ ...count!.interval!, from: Number(bucket!.text) * width })),
+  );
+  const trueCountFrom = (from: number) => ({ 200: 30, 600: 5 })[from] ?? 0;
+  const misses = drawn.filter((rows) =>
+    rows.some(({ low, high, from }) => trueCountFrom(from) < low || trueCountFrom(from) > high),
+  );
+  expect(misses.length).toBeLessThanOrEqual(0.05 * RUNS);
+});
+
+test('buckets of 200 cells have no limits', async () => {
+  const { data } = ending.use(
+    written({ 'visits.csv': `person,shop\n${Array.from({ length: 40_000 }, (_, i) => `${i},${i % 200}\n`).join('')}` }),
+  );
+  await using records = await fileRecords({ data, subject: 'person' });
+  const text = `WITH shops AS (${CELLS}) SELECT count(*) FROM shops GROUP BY n / 1000`;
+  const { drawn } = await new Trial(records).read(
+    { text, name: 'It' },
+    { budget: 50, seed: '1', runs: 1 },
+    ({ statements }) => statements[0]!.result.rows[0]![0]!.interval,
+  );
+  expect(drawn).toEqual([{ low: 0, high: Infinity }]);
+});
+
 test('buckets whose edges are far from all cells have exact counts', async () =>
   expect(await intervalsOf('SELECT count(*) FROM shops GROUP BY n / 400 ORDER BY n / 400')).toEqual([
     [{ low: 30, high: 30 }],

@@ -7,6 +7,15 @@ import { total } from './total.ts';
 /** The 97.5 % quantile of the normal distribution. */
 export const Z95 = 1.959964;
 
+/** By the union bound, `count` normal draws all stay within so many deviations at once. */
+export const z95OfAll = (count: number): number => Math.sqrt(Z95 ** 2 + 2 * Math.log(Math.max(1, count)));
+
+/** The root mean square distance of the draws from `value`. A draw without a value is left out. */
+export const deviationAround = (value: number, draws: readonly number[]): number => {
+  const squares = draws.map((draw) => (draw - value) ** 2).filter(Number.isFinite);
+  return Math.sqrt(total(squares) / Math.max(1, squares.length));
+};
+
 /** The chance that a normal draw is above `z` (Abramowitz and Stegun, 26.2.17). */
 export const normalTail = (z: number): number => {
   if (z < 0) return 1 - normalTail(-z);

@@ -4,8 +4,7 @@
  * limit, about half of them pass in the answer and in every draw, but none in truth.
  */
 import { remembered } from '@scs/protocol/core';
-import { Z95 } from '../../numbers/gaussian.ts';
-import { total } from '../../numbers/total.ts';
+import { deviationAround, z95OfAll } from '../../numbers/gaussian.ts';
 import { amongMoreRows } from './same-rows.ts';
 import { follower, rowsOver, textToRerun, type Evaluation } from './simulation.ts';
 
@@ -26,12 +25,11 @@ const closeMargins = (evaluation: Evaluation, sql: string): Margins => {
   const shown = marginsIn();
   if (shown.length === 0) return () => [];
   const drawn = DRAWS.map(marginsIn);
-  // By the union bound, noise stays within so many deviations in all rows at once.
-  const reach = Math.sqrt(Z95 ** 2 + 2 * Math.log(shown.length));
+  const reach = z95OfAll(shown.length);
   const close = [...shown.keys()].filter((row) => {
     const margin = Number(shown[row]);
-    const squares = drawn.map((margins) => (Number(margins[row]) - margin) ** 2).filter(Number.isFinite);
-    return Math.abs(margin) < reach * Math.sqrt(total(squares) / squares.length);
+    const draws = drawn.map((margins) => Number(margins[row]));
+    return Math.abs(margin) < reach * deviationAround(margin, draws);
   });
   return (draw) => close.flatMap((row) => (draw === undefined ? shown : drawn[draw]!)[row] ?? []);
 };

@@ -9,7 +9,7 @@ import { NOTABLE } from '../../tuning.ts';
 import type { PrintableBlock, PrintableColumn, PrintableStatement } from '../printable.ts';
 import { cellsJson, type Cell } from '../estimate/cells.ts';
 import { exactly, type NoisedValue } from '../estimate/statistics.ts';
-import { intervalOfDraws, SIMULATIONS, Z95, type Interval } from '../../numbers/gaussian.ts';
+import { intervalOfDraws, SIMULATIONS, Z95, z95OfAll, type Interval } from '../../numbers/gaussian.ts';
 import type { Clauses } from './clauses.ts';
 import { amongMoreRows, underOtherNumbers, type Matcher } from './same-rows.ts';
 
@@ -148,7 +148,7 @@ export const follower = (
  */
 export const wideningFor = ({ postProcessing }: PrintableStatement, cells: number): number => {
   const callsMaxOrMin = /\b(?:max|min)\s*\(/i.test(postProcessing.sql);
-  return callsMaxOrMin ? Math.sqrt(1 + (2 * Math.log(Math.max(1, cells))) / Z95 ** 2) : 1;
+  return callsMaxOrMin ? z95OfAll(cells) / Z95 : 1;
 };
 
 /**
