@@ -279,7 +279,7 @@ spec:
                         type: string
                         maxLength: 66
                         pattern: ^(0x[0-9a-f]{64}|[A-Za-z][A-Za-z0-9_.-]{0,62})$
-                        description: "The submitter, as its rule names it. That rule needs `statements: approved`."
+                        description: "The submitter, as named by a rule with `statements: approved`."
                       usage:
                         type: string
                         enum:

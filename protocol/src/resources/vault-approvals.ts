@@ -20,7 +20,7 @@ export type Parameter = z.infer<typeof Parameter>;
 
 export const ApprovalEntry = z.object({
   name: KubeName.describe('Your name for this entry.'),
-  actor: ActorReference.describe('The submitter, as its rule names it. That rule needs `statements: approved`.'),
+  actor: ActorReference.describe('The submitter, as named by a rule with `statements: approved`.'),
   usage: z.enum(usages).describe('The usage for which it may be asked.'),
   parameters: z.array(Parameter).max(16).optional().describe('The constants of `sql` that the submitter may change.'),
   vaults: z
