@@ -112,7 +112,7 @@ export const askApproved = async (age: number, flags = ''): Promise<number[]> =>
 };
 
 /** Returns the size of the study's cohort. */
-export const runStudy = async (name: (typeof STUDIES)[number]): Promise<number> => {
+const runStudy = async (name: (typeof STUDIES)[number]): Promise<number> => {
   const { steps } = JSON.parse(await asAnalyst(`study -f ${name}.yaml --out ${name} -o json`)) as {
     steps: [{ answer: { included: { value: number } } }];
   };

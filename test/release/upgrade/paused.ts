@@ -4,7 +4,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { NEWEST_PROTOCOL } from '@scs/protocol/version';
 import { repository } from '../../../tools/release/artefact.ts';
-import { approveAll, askFirstQuestions, assertStoredAnswersFree, renewApprovals, runStudy } from './approvals.ts';
+import {
+  approveAll,
+  askAgainAndRunLaterStudy,
+  askFirstQuestions,
+  assertStoredAnswersFree,
+  renewApprovals,
+} from './approvals.ts';
 import { deliverConsents, untilAlder } from './consents.ts';
 import { upgradePlugin } from './old-plugin.ts';
 import { EARLIER } from './old-release.ts';
@@ -66,8 +72,8 @@ const steps = ({ checkout, plugin, measurement }: Releases): readonly Step[] => 
   ['helm upgrade scs-enterprise, twice', () => upgradeHospitals(measurement)],
   [`the vote for version ${NEWEST_PROTOCOL}`, voteWhileOneWaits],
   ['the stored answers are still free', assertStoredAnswersFree],
-  ['a study that has not run', () => runStudy('later')],
   ['the old source brings new revocations', deliverConsents],
+  ['the approvals cover fresh answers, and a study that has not run', askAgainAndRunLaterStudy],
   ['the vote that retires the old enclaves', retireOldEnclaves],
   ['renewed approvals cover new questions, and allow no other statement', renewApprovals],
   ["the first answer and the Vaults' logs are whole", conclude],
