@@ -75,8 +75,9 @@ const steps = ({ checkout, plugin, measurement }: Releases): readonly Step[] => 
   ['the old source brings new revocations', deliverConsents],
   ['the approvals cover fresh answers, and a study that has not run', askAgainAndRunLaterStudy],
   ['the vote that retires the old enclaves', retireOldEnclaves],
-  ['renewed approvals cover new questions, and allow no other statement', renewApprovals],
   ["the first answer and the Vaults' logs are whole", conclude],
+  // This step leaves a rejected Task, for whose completion the others would wait.
+  ['renewed approvals cover new questions, and allow no other statement', renewApprovals],
 ];
 
 export const pausedUpgrade: UpgradeTrial = { from: EARLIER, setUp, steps };
