@@ -9,7 +9,7 @@ import { BOTH_SIDES } from './bias.ts';
 import { amongMoreRows } from './same-rows.ts';
 import { follower, shifted, textToRerun, type Evaluation, type Followed } from './simulation.ts';
 
-/** A cell moves by these shares of its reach, so that it also lands in buckets that are narrower than its noise. */
+/** A cell moves by these shares of its reach. The smallest two come first, because they test the buckets' width. */
 const STEPS = [-0.25, 0.25, -0.5, 0.5, -0.75, 0.75, -1, 1];
 
 /** Moves each cell alone, and adds up the most that each can give to a bucket or take from it. */
