@@ -14,6 +14,7 @@ const { data } = ending.use(written({ 'visits.csv': visits }));
 const trial = new Trial(ending.use(await fileRecords({ data, subject: 'person' })));
 
 const CELLS = 'SELECT shop, count(DISTINCT subject) AS n FROM visits GROUP BY 1';
+const above = (limit: number) => `(SELECT n, avg(n) OVER () AS mean FROM shops WHERE n > ${limit}) large`;
 const RUNS = LONG_RUN ? 20 : 2;
 
 /** For each run, the intervals of the first row. */
@@ -36,6 +37,14 @@ test.each([
   ['SELECT (SELECT count(*) FROM (SELECT n - lag(n) OVER (ORDER BY shop) AS gain FROM shops) g WHERE gain > 2)', [1]],
   ['SELECT count(*) FROM shops a JOIN shops b ON a.n > b.n + 2', [150]],
   ['SELECT count(*), sum(n) FROM shops GROUP BY floor(n / 202.0) ORDER BY floor(n / 202.0)', [30, 6000]],
+  // These limits are computed from the rows that passed another one.
+  [`SELECT count(*) FROM ${above(202)} WHERE n > mean`, [0]],
+  [`SELECT count(*) FROM ${above(400)} WHERE n >= mean`, [5]],
+  ['SELECT count(*) FROM shops WHERE n > (SELECT avg(n) FROM shops WHERE n > 202)', [0]],
+  [
+    ', large AS (SELECT * FROM shops WHERE n > 202) SELECT count(*) FROM large WHERE n > (SELECT avg(n) FROM large)',
+    [0],
+  ],
 ])('the intervals of %s hold %j', async (select, truths) => {
   const runs = await intervalsOf(select, RUNS);
   expect(runs[0]).toHaveLength(truths.length);
@@ -47,6 +56,14 @@ test('a limit that is far from all cells widens nothing', async () => {
   const totals = 'SELECT count(*), sum(n), round(avg(n)) FROM shops';
   const [byKey] = await intervalsOf(`${totals} WHERE shop >= 's30'`);
   expect(await intervalsOf(`${totals} WHERE n > 400`)).toEqual([[{ low: 5, high: 5 }, ...byKey!]]);
+});
+
+test('a computed limit that is far from all cells widens nothing', async () => {
+  const [plain] = await intervalsOf('SELECT sum(n) FROM shops WHERE n > 202');
+  const guarded = 'SELECT CASE WHEN sum(n) > 0 THEN sum(n) ELSE 0 END FROM shops WHERE n > 202';
+  const [ofGuarded] = await intervalsOf(guarded);
+  expect(ofGuarded![0]!.low).toBeGreaterThan(0.9 * plain![0]!.low);
+  expect(await intervalsOf(`SELECT count(*) FROM ${above(400)} WHERE n > mean / 2`)).toEqual([[{ low: 5, high: 5 }]]);
 });
 
 test.each(['n / 202', 'floor(n / 202.0)', 'width_bucket(n, 0, 808, 4) - 1'])(
@@ -74,6 +91,17 @@ test.each([1, 20])('every bucket of %i people holds its true count of cells', as
   expect(misses.length).toBeLessThanOrEqual(0.05 * RUNS);
 });
 
+// The five shops have the same size in truth, and noise gives each a bucket of its own.
+test.each([
+  `SELECT count(*) FROM shops WHERE shop >= 's30' GROUP BY n`,
+  'SELECT count(*), n / 2 FROM shops WHERE n > 400 GROUP BY 2 ORDER BY 2',
+  'SELECT count(*), n / 2 AS size FROM shops WHERE n > 400 GROUP BY size',
+  'SELECT count(*) FROM shops WHERE n > 400 GROUP BY ROLLUP (n) ORDER BY 1',
+])('%s does not claim one cell for a bucket', async (select) => {
+  const runs = await intervalsOf(select, RUNS);
+  expect(runs.map(([count]) => count)).toMatchObject(runs.map(() => ({ low: 0, high: Infinity })));
+});
+
 test('buckets of 200 cells have no limits', async () => {
   const { data } = ending.use(
     written({ 'visits.csv': `person,shop\n${Array.from({ length: 40_000 }, (_, i) => `${i},${i % 200}\n`).join('')}` }),
@@ -88,10 +116,13 @@ test('buckets of 200 cells have no limits', async () => {
   expect(drawn).toEqual([{ low: 0, high: Infinity }]);
 });
 
-test('buckets whose edges are far from all cells have exact counts', async () =>
-  expect(await intervalsOf('SELECT count(*) FROM shops GROUP BY n / 400 ORDER BY n / 400')).toEqual([
-    [{ low: 30, high: 30 }],
-  ]));
+test.each([
+  'SELECT count(*) FROM shops GROUP BY n / 400 ORDER BY n / 400',
+  'SELECT count(*), n / 400 AS size FROM shops GROUP BY size ORDER BY size',
+])('the buckets of %s have exact counts, since their edges are far from all cells', async (select) => {
+  const [intervals] = await intervalsOf(select);
+  expect(intervals![0]).toEqual({ low: 30, high: 30 });
+});
 
 test('only the cells near a limit are in doubt', async () =>
   expect(await intervalsOf('SELECT count(*) FROM shops WHERE n > 600')).toMatchObject([[{ low: 0, high: 5 }]]));

@@ -2,47 +2,55 @@
  * Finds how far a count or a sum of cells can move if they are grouped by a noised number, as in GROUP BY n / 100.
  * Draws can't show this. If 30 cells lie just below 100, about half of them fall into the next bucket in every draw.
  */
-import { remembered } from '@scs/protocol/core';
 import { deviationAround, SIMULATIONS, z95OfAll } from '../../numbers/gaussian.ts';
 import { total } from '../../numbers/total.ts';
+import type { Cell } from '../estimate/cells.ts';
 import { BOTH_SIDES } from './bias.ts';
 import { amongMoreRows } from './same-rows.ts';
-import { follower, shifted, textToRerun, type Evaluation, type Followed } from './simulation.ts';
+import {
+  follower,
+  rowsOver,
+  shifted,
+  textToRerun,
+  type CellsByBlock,
+  type Evaluation,
+  type Followed,
+} from './simulation.ts';
 
-/** A cell moves by these shares of its reach. The smallest two come first, because they test the buckets' width. */
-const STEPS = [-0.25, 0.25, -0.5, 0.5, -0.75, 0.75, -1, 1];
+const SMALLEST_STEP = 0.25;
+
+/** A cell moves by these shares of its reach. */
+const STEPS = [SMALLEST_STEP, 0.5, 0.75, 1].flatMap((step) => [-step, step]);
 
 /** Moves each cell alone, and adds up the most that each can give to a bucket or take from it. */
 export const shiftsByBuckets = (evaluation: Evaluation): ((row: number, column: number) => readonly number[]) => {
-  const { cells, shown } = evaluation;
+  const { cells, clauses, shown } = evaluation;
   const noised = [...cells.values()].flat().filter(({ values }) => values);
   // Each probe costs a query. If there are too many, assume the worst.
   if (noised.length > SIMULATIONS) return () => BOTH_SIDES;
   const reach = z95OfAll(noised.length);
+  const withMoved = (moved: Cell, step: number): CellsByBlock =>
+    shifted(cells, ({ value, draws }, cell) => (cell === moved ? step * reach * deviationAround(value, draws()) : 0));
+
+  // If the smallest steps take a cell out of its bucket on both sides, other cells can step over that bucket.
+  const hasNarrowBuckets = (query: string): boolean => {
+    const bucketsOf = (others: CellsByBlock): string | undefined =>
+      rowsOver(evaluation, query, { cells: others })
+        ?.map((row) => String(row.at(-1)))
+        .toSorted()
+        .join();
+    const own = bucketsOf(cells);
+    const leaves = (cell: Cell, step: number): boolean => bucketsOf(withMoved(cell, step)) !== own;
+    return noised.some((cell) => leaves(cell, -SMALLEST_STEP) && leaves(cell, SMALLEST_STEP));
+  };
+  if (clauses.bucketQueries().some(hasNarrowBuckets)) return () => BOTH_SIDES;
+
   const follow = follower(evaluation, textToRerun(evaluation).sql, amongMoreRows);
-  const runsByCell = noised.map((moved) =>
-    STEPS.map((step) =>
-      follow({
-        cells: shifted(cells, ({ value, draws }, cell) =>
-          cell === moved ? step * reach * deviationAround(value, draws()) : 0,
-        ),
-      }),
-    ),
-  );
+  const runsByCell = noised.map((moved) => STEPS.map((step) => follow({ cells: withMoved(moved, step) })));
   // A bucket that has lost its last cell has no row.
   const shiftIn = ({ textAt, hasFailed }: Followed, row: number, column: number): number =>
     hasFailed ? 0 : Number(textAt(row, column) ?? 0) - Number(shown[row]![column]);
-  // If the smallest steps take a cell out of its bucket on both sides, other cells can step over that bucket.
-  const areTooNarrow = remembered((column: number): boolean =>
-    runsByCell.some(([down, up]) =>
-      shown.some((_, row) => {
-        const shift = shiftIn(down!, row, column);
-        return shift !== 0 && shift === shiftIn(up!, row, column);
-      }),
-    ),
-  );
   return (row, column) => {
-    if (areTooNarrow(column)) return BOTH_SIDES;
     const shifts = runsByCell.map((runs) => runs.map((run) => shiftIn(run, row, column)));
     return [total(shifts.map((own) => Math.min(0, ...own))), total(shifts.map((own) => Math.max(0, ...own)))];
   };

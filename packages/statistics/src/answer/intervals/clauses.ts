@@ -3,10 +3,21 @@
  * aggregates (measures). It finds how each column is computed, and whether only the first rows are
  * kept. It needs only the text, so it also serves the results of earlier planners.
  */
-import { remembered } from '@scs/protocol/core';
-import { as, findAll, functionName, lastName, outputName, walk, type Postgres } from '@scs/planner/postgres';
+import { once, remembered } from '@scs/protocol/core';
+import {
+  as,
+  findAll,
+  functionName,
+  lastName,
+  outputName,
+  walk,
+  type Node,
+  type Postgres,
+  type SelectStmt,
+} from '@scs/planner/postgres';
 import { comparisonsIn, type Comparisons } from './comparisons.ts';
 import { conditionsIn, unfilteredTexts } from './filters.ts';
+import { rowQuery, scopedSelects } from './row-queries.ts';
 
 type Test<Of> = (of: Of) => boolean;
 
@@ -19,8 +30,11 @@ export interface Clauses {
   readonly isSummary: Test<string>;
   /** A count or a sum of cells, which is no window. */
   readonly isTotal: Test<string>;
-  /** Whether rows are grouped by a noised number, such as n / 100. A CASE or a comparison does not count. */
-  readonly hasBuckets: boolean;
+  /**
+   * A query for each noised number that rows are grouped by, such as n / 100. Its last column has each row's bucket. A
+   * CASE or a comparison does not count.
+   */
+  readonly bucketQueries: () => readonly string[];
   /** Whether it can be negative although none of its measures can. */
   readonly changesSign: Test<string>;
   /** Whether the post-processing calls sum() or avg() anywhere. */
@@ -125,11 +139,18 @@ const isTopList = (tree: unknown, isRank: Test<string>): boolean => {
   return isCut || reads(conditions, isRank) || calls(conditions, /^(min|max)$/);
 };
 
-/** The expressions of GROUP BY, also those that it names by their place. */
-const groupKeysIn = (tree: unknown): unknown[] =>
-  findAll('SelectStmt', tree).flatMap(({ groupClause = [], targetList = [] }) =>
-    groupClause.map((key) => targetList[(as('A_Const', key)?.ival?.ival ?? 0) - 1] ?? key),
-  );
+/** The expressions of a SELECT's GROUP BY, also those that it names by their place or alias. */
+const groupKeysOf = ({ groupClause = [], targetList = [] }: SelectStmt): Node[] => {
+  const targets = targetList.map((target) => as('ResTarget', target)!);
+  const expressionsOf = (key: Node): Node[] => {
+    const parts = as('GroupingSet', key)?.content ?? as('RowExpr', key)?.args;
+    if (parts) return parts.flatMap(expressionsOf);
+    const byPlace = targets[(as('A_Const', key)?.ival?.ival ?? 0) - 1];
+    const byAlias = targets.filter(({ name }) => name === lastName(as('ColumnRef', key)?.fields));
+    return byPlace ? [byPlace.val!] : [key, ...byAlias.map(({ val }) => val!)];
+  };
+  return groupClause.flatMap(expressionsOf);
+};
 
 const compares = (node: unknown): boolean =>
   findAll('A_Expr', node).some(({ name }) => /^([<=>]+|(NOT )?BETWEEN)$/.test(lastName(name)));
@@ -154,7 +175,13 @@ export const clausesOf = (sql: string, postgres: Postgres): Clauses => {
     isTotal: computedBy(tree, (node) =>
       findAll('FuncCall', node).some((call) => !call.over && /^(count|sum)$/.test(functionName(call))),
     ),
-    hasBuckets: groupKeysIn(tree).some(isBucket),
+    bucketQueries: once(() =>
+      scopedSelects(as('SelectStmt', tree[0]!.stmt)!, postgres).flatMap((scoped) =>
+        groupKeysOf(scoped.select)
+          .filter(isBucket)
+          .map((key) => rowQuery(scoped, [key], postgres)),
+      ),
+    ),
     changesSign: computedBy(tree, (node) => mayTurnNegative(node) || reads(node, isKeyOrConstant)),
     addsCells: calls(tree, /^(sum|avg)$/),
     isTopList: isTopList(tree, isRank),

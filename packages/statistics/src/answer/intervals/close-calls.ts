@@ -5,53 +5,78 @@
  */
 import { remembered } from '@scs/protocol/core';
 import { deviationAround, z95OfAll } from '../../numbers/gaussian.ts';
+import type { Decision } from './comparisons.ts';
 import { amongMoreRows } from './same-rows.ts';
 import { follower, rowsOver, textToRerun, type Evaluation } from './simulation.ts';
 
-/** So many draws show a margin's deviation, and the noise of the cells that pass. */
+/** So many draws show the deviation of a comparison's two sides, and the noise of the cells that pass. */
 const DRAWS = [...Array(60).keys()];
 
 /** Each comparison doubles the runs, so further ones share the outcomes of the first. */
 const MOST_APART = 6;
 
-/** The margins of a comparison's close calls, in the answer or in a draw. */
-type Margins = (draw?: number) => string[];
+type Sides = readonly (string | null)[];
 
-const closeMargins = (evaluation: Evaluation, sql: string): Margins => {
-  const marginsIn = (draw?: number): string[] =>
-    rowsOver(evaluation, sql, { cells: evaluation.cells, draw, choosesAgain: true })?.map(
-      (row) => row.at(-1) ?? 'NaN',
-    ) ?? [];
-  const shown = marginsIn();
-  if (shown.length === 0) return () => [];
-  const drawn = DRAWS.map(marginsIn);
-  const reach = z95OfAll(shown.length);
-  const close = [...shown.keys()].filter((row) => {
-    const margin = Number(shown[row]);
-    const draws = drawn.map((margins) => Number(margins[row]));
-    return Math.abs(margin) < reach * deviationAround(margin, draws);
+const gapOf = ([left, right]: Sides = []): number => Number(left ?? Number.NaN) - Number(right ?? Number.NaN);
+
+interface Doubt {
+  readonly query: string;
+  readonly hasCloseCall: boolean;
+  /** Decides the close calls alike, in the answer or in a draw. */
+  readonly decision: (outcome: boolean, draw?: number) => Decision;
+}
+
+/**
+ * Measures the reach of a comparison's noise in each row. A limit such as avg(n) changes with the rows that pass an
+ * earlier comparison, so a row is found again by either of its sides. Undefined if the sides are not numbers.
+ */
+const doubtOf = (evaluation: Evaluation, query: string): Doubt | undefined => {
+  const sidesIn = (draw?: number): Sides[] =>
+    rowsOver(evaluation, query, { cells: evaluation.cells, draw, choosesAgain: true })?.map((row) => row.slice(-2)) ??
+    [];
+  const shown = sidesIn();
+  if (shown.length === 0) return undefined;
+  const drawn = DRAWS.map(sidesIn);
+  // A row is a close call if its slack is positive.
+  const slacks = shown.map(gapOf).map((gap, row) => {
+    const gaps = drawn.map((rows) => gapOf(rows[row]));
+    return z95OfAll(shown.length) * deviationAround(gap, gaps) - Math.abs(gap);
   });
-  return (draw) => close.flatMap((row) => (draw === undefined ? shown : drawn[draw]!)[row] ?? []);
+  const decision: Doubt['decision'] = (outcome, draw) => {
+    const left: Record<string, number> = {};
+    const right: Record<string, number> = {};
+    let unlisted = 0;
+    for (const [row, sides] of (draw === undefined ? shown : drawn[draw]!).entries()) {
+      // A row keeps its slack, so that each draw has the answer's close calls.
+      const reach = Math.abs(gapOf(sides)) + (slacks[row] ?? Number.NaN);
+      if (!Number.isFinite(reach)) continue;
+      left[sides[0]!] = Math.max(reach, left[sides[0]!] ?? 0);
+      right[sides[1]!] = Math.max(reach, right[sides[1]!] ?? 0);
+      unlisted = Math.max(reach, unlisted);
+    }
+    return { outcome, left, right, unlisted };
+  };
+  return { query, hasCloseCall: slacks.some((slack) => slack > 0), decision };
 };
 
 /** Gives further numbers that a shown value's interval must hold. There are none without a close call. */
 export const valuesByCloseCalls = (evaluation: Evaluation): ((row: number, column: number) => number[]) => {
   const { statement, columns, cells, clauses, shown } = evaluation;
-  const { marginQueries, withOutcomes } = clauses.comparisons(textToRerun(evaluation).sql, statement.blocks.length);
-  const close = marginQueries
-    .map((query) => ({ query, margins: closeMargins(evaluation, query) }))
-    .filter(({ margins }) => margins().length > 0);
-  if (close.length === 0) return () => [];
+  const { sideQueries, withDecisions } = clauses.comparisons(textToRerun(evaluation).sql, statement.blocks.length);
+  // A comparison that is clear among all rows can be close among those that pass another, so none is left out.
+  const doubts = sideQueries
+    .flatMap((query) => doubtOf(evaluation, query) ?? [])
+    .toSorted((a, b) => Number(b.hasCloseCall) - Number(a.hasCloseCall));
+  if (doubts.length === 0) return () => [];
   // A way decides all close calls of a comparison alike, by one of its bits.
-  const ways = [...Array(2 ** Math.min(close.length, MOST_APART)).keys()];
-  const sql = withOutcomes(close.map(({ query }) => query));
-  const follow = follower({ ...evaluation, outcomes: close.map(() => '{}') }, sql, amongMoreRows);
+  const ways = [...Array(2 ** Math.min(doubts.length, MOST_APART)).keys()];
+  const sql = withDecisions(doubts.map(({ query }) => query));
+  const follow = follower({ ...evaluation, decisions: doubts.map(() => '{}') }, sql, amongMoreRows);
   const run = (way: number, draw?: number) => {
-    const outcomes = close.map(({ margins }, i) => {
-      const outcome = (way >> (i % MOST_APART)) % 2 === 1;
-      return JSON.stringify(Object.fromEntries(margins(draw).map((margin) => [margin, outcome])));
-    });
-    return follow({ cells, draw, choosesAgain: true, outcomes });
+    const decisions = doubts.map(({ decision }, i) =>
+      JSON.stringify(decision((way >> (i % MOST_APART)) % 2 === 1, draw)),
+    );
+    return follow({ cells, draw, choosesAgain: true, decisions });
   };
   const answers = ways.map((way) => run(way));
   const drawsOf = remembered((way: number) => DRAWS.map((draw) => run(way, draw)));

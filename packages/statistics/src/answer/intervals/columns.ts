@@ -172,7 +172,7 @@ export const computedValues = (
     const range = isStrict ? rangeOfComputed(evaluation, columns[column]!) : UNBOUNDED;
     const readsNeighbours = clauses.readsNeighbours(columns[column]!.name);
     const mayCountCells = isStrict && clauses.mayReadOtherRows(columns[column]!.name);
-    const isOfBuckets = isStrict && clauses.hasBuckets && clauses.isTotal(columns[column]!.name);
+    const isOfBuckets = isStrict && clauses.isTotal(columns[column]!.name) && clauses.bucketQueries().length > 0;
     // A few people beyond the bound can put a suppressed cell first.
     const hasAnyRival = hidden && mayBeClipped && clauses.isRank(columns[column]!.name);
     return (text, row) => {

@@ -1,30 +1,26 @@
-/**
- * Finds the comparisons of noised numbers in a statement's post-processing, such as n > 100, wherever they stand. The
- * margin of a comparison in a row is its left side minus its right side.
- */
-import {
-  allOf,
-  as,
-  binaryOperation,
-  findOwn,
-  functionName,
-  nameNodes,
-  rewrite,
-  walk,
-  type Node,
-  type Postgres,
-  type SelectStmt,
-} from '@scs/planner/postgres';
+/** Finds the comparisons of noised numbers in a statement's post-processing, such as n > 100, wherever they stand. */
+import { allOf, as, binaryOperation, nameNodes, rewrite, type Node, type Postgres } from '@scs/planner/postgres';
 import { unfilteredTexts } from './filters.ts';
+import { expressionOf, ownNodes, rowQuery, scopedSelects } from './row-queries.ts';
+
+/** Decides a comparison in the rows whose two sides are nearer to each other than the reach of both. */
+export interface Decision {
+  readonly outcome: boolean;
+  /** The reach of each side, by the text of its value. */
+  readonly left: Readonly<Record<string, number>>;
+  readonly right: Readonly<Record<string, number>>;
+  /** The reach of a row whose sides are both unlisted. */
+  readonly unlisted: number;
+}
 
 export interface Comparisons {
-  /** A query for each comparison. Its last column has the margins, in an order that noise does not change. */
-  readonly marginQueries: readonly string[];
+  /** A query for each comparison. Its last two columns are the sides, in all rows that noise could let through. */
+  readonly sideQueries: readonly string[];
   /**
-   * The post-processing with a further parameter for each of these queries: a JSON object that gives some margins an
-   * outcome. Other comparisons stay as they are, since one of dates or texts has no margin.
+   * The post-processing with a further parameter for each of these queries: a `Decision` in JSON. Other comparisons
+   * stay as they are, since the sides of some are dates or texts.
    */
-  readonly withOutcomes: (queries: readonly string[]) => string;
+  readonly withDecisions: (queries: readonly string[]) => string;
 }
 
 const operation = (lexpr: Node, operator: string, rexpr: Node): Node => ({
@@ -40,34 +36,22 @@ const withoutBetween = (tree: Node): Node =>
     return kind === 'AEXPR_BETWEEN' ? both : { BoolExpr: { boolop: 'NOT_EXPR', args: [both] } };
   });
 
-const selectOf = (sql: string, postgres: Postgres): SelectStmt => as('SelectStmt', postgres.parse(sql)[0]!.stmt)!;
-
-const ownNodes = (select: SelectStmt): object[] =>
-  walk({ ...select, larg: undefined, rarg: undefined }, (node) => !('SelectStmt' in node));
-
-/** Each SELECT, with the WITH clauses in whose scope it stands. The innermost comes first. */
-const scopedSelects = (select: SelectStmt, outer: readonly string[], postgres: Postgres) => {
-  const { withClause, larg, rarg } = select;
-  const own = withClause && postgres.deparse({ SelectStmt: { ...selectOf('SELECT *', postgres), withClause } });
-  const scopes = own ? [own, ...outer] : outer;
-  const inner = [larg, rarg, ...ownNodes(select).map((node) => as('SelectStmt', node))];
-  const found = [{ select, scopes }];
-  for (const one of inner) if (one) found.push(...scopedSelects(one, scopes, postgres));
-  return found;
+const sidesOf = (comparison: Node, postgres: Postgres): string[] => {
+  const { left, right } = binaryOperation(comparison)!;
+  return [left!, right!].map((side) => `(${postgres.deparse(side)})::numeric`);
 };
 
-/** A comparison of aggregates has a margin for each group, and any other has one for each row of FROM. */
-const marginSelect = (select: SelectStmt, margin: Node, postgres: Postgres): SelectStmt => {
-  const { fromClause, whereClause, windowClause, groupClause, targetList = [] } = select;
-  const isOfGroups = findOwn('FuncCall', margin).some(
-    (call) => !call.over && postgres.functions.get(functionName(call)) === 'aggregate',
+/** Applies the `Decision` in a parameter. PostgreSQL's `least` passes over the NULL of an unlisted side. */
+const decided = (comparison: Node, parameter: number, postgres: Postgres): Node => {
+  const [left, right] = sidesOf(comparison, postgres);
+  const decision = `$${parameter}::jsonb`;
+  const reachOf = (side: string, value = ''): string => `(${decision} -> '${side}' ->> ${value}::text)::numeric`;
+  const reach = `least(${reachOf('left', left)}, ${reachOf('right', right)}, (${decision} ->> 'unlisted')::numeric)`;
+  const outcome = `(${decision} ->> 'outcome')::boolean`;
+  return expressionOf(
+    `CASE WHEN abs(${left} - ${right}) < ${reach} THEN ${outcome} ELSE ${postgres.deparse(comparison)} END`,
+    postgres,
   );
-  const parts = Object.entries({ fromClause, whereClause, windowClause, ...(isOfGroups && { groupClause }) });
-  return {
-    ...selectOf('SELECT', postgres),
-    ...Object.fromEntries(parts.filter(([, part]) => part)),
-    targetList: [...(isOfGroups ? targetList : []), { ResTarget: { val: margin } }],
-  };
 };
 
 /** `mayVary` says whether noise can change a condition. `parameters` counts those that the text already has. */
@@ -78,32 +62,26 @@ export const comparisonsIn = (
   postgres: Postgres,
 ): Comparisons => {
   const tree = withoutBetween(postgres.parse(sql)[0]!.stmt!);
-  const expression = (text: string): Node => as('ResTarget', selectOf(`SELECT ${text}`, postgres).targetList![0])!.val!;
-  const found = new Map<object | undefined, { readonly margin: string; readonly query: string }>();
-  for (const { select, scopes } of scopedSelects(as('SelectStmt', tree)!, [], postgres))
-    for (const A_Expr of ownNodes(select).flatMap((node) => as('A_Expr', node) ?? [])) {
-      const { operator = '', left, right } = binaryOperation({ A_Expr }) ?? {};
+  const queryOf = new Map<object | undefined, string>();
+  for (const scoped of scopedSelects(as('SelectStmt', tree)!, postgres))
+    for (const A_Expr of ownNodes(scoped.select).flatMap((node) => as('A_Expr', node) ?? [])) {
+      const { operator = '' } = binaryOperation({ A_Expr }) ?? {};
       if (!/^[<=>]+$/.test(operator) || !mayVary({ A_Expr })) continue;
-      const margin = [left!, right!].map((side) => `(${postgres.deparse(side)})::numeric`).join(' - ');
-      const own = postgres.deparse({ SelectStmt: marginSelect(select, expression(margin), postgres) });
-      const scoped = selectOf(
-        scopes.reduce((inner, scope) => `${scope} FROM (${inner}) margins`, own),
-        postgres,
-      );
-      for (const node of walk(scoped)) delete as('SelectStmt', node)?.sortClause;
-      const filtered = postgres.deparse({ SelectStmt: scoped });
-      found.set(A_Expr, { margin, query: unfilteredTexts(filtered, mayVary, postgres).at(-1) ?? filtered });
+      const sides = sidesOf({ A_Expr }, postgres).map((side) => expressionOf(side, postgres));
+      const filtered = rowQuery(scoped, sides, postgres);
+      queryOf.set(A_Expr, unfilteredTexts(filtered, mayVary, postgres).at(-1) ?? filtered);
     }
-  const withOutcomes = (queries: readonly string[]): Node =>
-    rewrite(tree, (node) => {
-      const { margin, query = '' } = found.get(as('A_Expr', node)) ?? {};
-      if (!queries.includes(query)) return undefined;
-      const outcome = `$${parameters + 1 + queries.indexOf(query)}::jsonb ->> (${margin})::text`;
-      return expression(`coalesce((${outcome})::boolean, ${postgres.deparse(node)})`);
+  const withDecisions = <Tree>(part: Tree, queries: readonly string[]): Tree =>
+    rewrite(part, (node) => {
+      const comparison = as('A_Expr', node);
+      const place = queries.indexOf(queryOf.get(comparison) ?? '');
+      if (!comparison || place < 0) return undefined;
+      // A side may hold a subquery with a comparison of its own.
+      return decided({ A_Expr: withDecisions(comparison, queries) }, parameters + 1 + place, postgres);
     });
   return {
     // GROUP BY repeats an expression of the select list, and both must stay alike.
-    marginQueries: [...new Set(found.values().map(({ query }) => query))],
-    withOutcomes: (queries) => postgres.deparse(withOutcomes(queries)),
+    sideQueries: [...new Set(queryOf.values())],
+    withDecisions: (queries) => postgres.deparse(withDecisions(tree, queries)),
   };
 };

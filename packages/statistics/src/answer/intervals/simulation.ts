@@ -62,19 +62,19 @@ interface Input {
   readonly cells: CellsByBlock;
   readonly draw?: number | undefined;
   readonly choosesAgain?: boolean;
-  /** The further parameters of `Comparisons.withOutcomes`. */
-  readonly outcomes?: readonly string[];
+  /** The further parameters of `Comparisons.withDecisions`. */
+  readonly decisions?: readonly string[];
 }
 
 /** Other numbers can make the statement fail, as by a negative root. It then gives undefined. */
 export const rowsOver = (
   { statement, postgres }: Evaluation,
   sql: string,
-  { cells, draw, choosesAgain, outcomes = [] }: Input,
+  { cells, draw, choosesAgain, decisions = [] }: Input,
 ): readonly Row[] | undefined => {
   try {
     const parameters = statement.blocks.map((block) => cellsJson(block, cells.get(block)!, draw, choosesAgain));
-    return postgres.query(sql, [...parameters, ...outcomes]).rows;
+    return postgres.query(sql, [...parameters, ...decisions]).rows;
   } catch (error) {
     if (!(error instanceof PostgresError)) throw error;
     return undefined;
