@@ -103,10 +103,10 @@ test.each([
 });
 
 test('buckets of 200 cells have no limits', async () => {
-  const { data } = ending.use(
+  const manyShops = ending.use(
     written({ 'visits.csv': `person,shop\n${Array.from({ length: 40_000 }, (_, i) => `${i},${i % 200}\n`).join('')}` }),
   );
-  using records = await fileRecords({ data, subject: 'person' });
+  using records = await fileRecords({ data: manyShops.data, subject: 'person' });
   const text = `WITH shops AS (${CELLS}) SELECT count(*) FROM shops GROUP BY n / 1000`;
   const { drawn } = await new Trial(records).read(
     { text, name: 'It' },

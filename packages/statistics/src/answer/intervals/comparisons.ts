@@ -38,7 +38,7 @@ const withoutBetween = (tree: Node): Node =>
 
 const sidesOf = (comparison: Node, postgres: Postgres): string[] => {
   const { left, right } = binaryOperation(comparison)!;
-  return [left!, right!].map((side) => `(${postgres.deparse(side)})::numeric`);
+  return [left, right].map((side) => `(${postgres.deparse(side)})::numeric`);
 };
 
 /** Applies the `Decision` in a parameter. PostgreSQL's `least` passes over the NULL of an unlisted side. */
