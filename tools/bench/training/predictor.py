@@ -1,6 +1,6 @@
 """Splits one table into three Vaults and held-out people, and trains LightGBM and DP-EBM on the Vaults' rows.
 
-Reads {file, label, drop, folder, mu, runs} from standard input, and writes the Vaults' files into the folder.
+Reads {file, label, drop, missing, folder, mu, runs} from standard input, and writes the Vaults' files into the folder.
 Prints the held-out rows, and each peer's quality on them. The label is renamed to y, and the other columns to x0, x1, ...
 """
 import json, sys, warnings
@@ -14,7 +14,8 @@ from sklearn.metrics import accuracy_score, r2_score, roc_auc_score
 
 DELTA = 1e-6
 request = json.load(sys.stdin)
-table = pandas.read_csv(request["file"], sep=None, engine="python").round(2).dropna(subset=request["label"])
+table = pandas.read_csv(request["file"], sep=None, engine="python", na_values=request["missing"])
+table = table.round(2).dropna(subset=request["label"])
 table = table.iloc[numpy.random.default_rng(0).permutation(len(table))].reset_index(drop=True)
 y = table.pop(request["label"])
 x = table.drop(columns=["id", *request["drop"]], errors="ignore")

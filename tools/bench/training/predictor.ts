@@ -31,6 +31,8 @@ interface Case {
   readonly label: string;
   /** Columns that give the label away, or that nobody knows in time. */
   readonly drop?: readonly string[];
+  /** A column's code for a missing value. A trial refuses a file that has one. */
+  readonly missing?: Readonly<Record<string, string>>;
 }
 
 const skewedFile = async (folder: string): Promise<string> => {
@@ -44,7 +46,17 @@ const gss = (): Promise<string> => publicDataSet('stevedata/gss_wages');
 const bank = process.env['BANK'];
 const CASES: readonly Case[] = [
   { title: 'Telco churn, AUC', file: () => publicDataSet('modeldata/wa_churn'), label: 'churn' },
-  ...(bank ? [{ title: 'Bank Marketing, AUC', file: async () => bank, label: 'y', drop: ['duration'] }] : []),
+  ...(bank
+    ? [
+        {
+          title: 'Bank Marketing, AUC',
+          file: async () => bank,
+          label: 'y',
+          drop: ['duration'],
+          missing: { pdays: '-1' },
+        },
+      ]
+    : []),
   { title: 'GSS income, R²', file: gss, label: 'realrinc', drop: ['occ10'] },
   { title: 'GSS, 11 occupations, accuracy', file: gss, label: 'occrecode', drop: ['occ10', 'prestg10'] },
   { title: 'one skewed amount, AUC', file: skewedFile, label: 'y' },
@@ -83,7 +95,7 @@ const cellsOf = (fits: readonly FitNumbers[], heldOut: readonly RawRow[]): strin
   ];
 };
 
-const rowOf = async ({ title, file, label, drop = [] }: Case, runs: number): Promise<string[]> => {
+const rowOf = async ({ title, file, label, drop = [], missing = {} }: Case, runs: number): Promise<string[]> => {
   using folder = privateFolder();
   const env = { ...process.env, PYTHONPATH: await installPythonPackages(...PEERS) };
   // In Gaussian differential privacy, this is the noise of all Vaults together.
@@ -92,6 +104,7 @@ const rowOf = async ({ title, file, label, drop = [] }: Case, runs: number): Pro
     file: await file(folder.path),
     label,
     drop,
+    missing,
     folder: folder.path,
     mu,
     runs: PEER_RUNS,
