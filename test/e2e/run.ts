@@ -31,6 +31,7 @@ import {
 } from '../../tools/cluster/tools/tools.ts';
 import { prepareData } from '../../tools/demo/data.ts';
 import { groupFolder, repository } from '../../tools/demo/folders.ts';
+import { fetchBrowser } from '../integration/browser/chromium.ts';
 import { CLUSTER, NETWORK_VARIABLE, SECOND_CLUSTER } from './names.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
@@ -41,7 +42,7 @@ const fetchAll = (): Promise<unknown> =>
   Promise.all([
     hasContainers && ensureSystemPrograms(),
     ensureComponents(components).then(ensureCoredns),
-    LONG_RUN && Promise.all([ensurePromtool(), ensureCrane(), ensureRegistry()]),
+    LONG_RUN && Promise.all([ensurePromtool(), ensureCrane(), ensureRegistry(), fetchBrowser()]),
     prepareData(),
     hasContainers && nodeLayer(),
     ...chartImageNames.map((name) => imageSpec(name)),

@@ -53,3 +53,9 @@ export const openBrowser = async (): Promise<Browser> => {
   }
   throw new Unavailable(`No browser starts. Install Chromium or Google Chrome.\n${problems.join('\n')}`);
 };
+
+/** Installs a browser for tests that will have no network. If none starts, those tests say why. */
+export const fetchBrowser = async (): Promise<void> => {
+  const browser = await openBrowser().catch(() => undefined);
+  await browser?.close();
+};
