@@ -15,6 +15,7 @@ const trial = new Trial(ending.use(await fileRecords({ data, subject: 'person' }
 
 const CELLS = 'SELECT shop, count(DISTINCT subject) AS n FROM visits GROUP BY 1';
 const above = (limit: number) => `(SELECT n, avg(n) OVER () AS mean FROM shops WHERE n > ${limit}) large`;
+const SMALL = '(SELECT n * 1.0 / sum(n) OVER () AS share FROM shops WHERE n < 400) small';
 const RUNS = LONG_RUN ? 20 : 2;
 
 /** For each run, the intervals of the first row. */
@@ -37,7 +38,12 @@ test.each([
   ['SELECT (SELECT count(*) FROM (SELECT n - lag(n) OVER (ORDER BY shop) AS gain FROM shops) g WHERE gain > 2)', [1]],
   ['SELECT count(*) FROM shops a JOIN shops b ON a.n > b.n + 2', [150]],
   ['SELECT count(*), sum(n) FROM shops GROUP BY floor(n / 202.0) ORDER BY floor(n / 202.0)', [30, 6000]],
+  ['SELECT count(*) FROM (SELECT n FROM shops ORDER BY n DESC LIMIT 10) top WHERE n > 202', [5]],
+  ['SELECT count(*) FROM shops a WHERE EXISTS (SELECT FROM shops b WHERE a.shop = b.shop AND b.n > 202)', [5]],
+  ['SELECT sum((SELECT count(*) FROM shops b WHERE b.n > a.n + 2)) FROM shops a', [150]],
+  ['SELECT sum(k) FROM shops a, LATERAL (SELECT (a.n > 202)::int AS k) large', [5]],
   // These limits are computed from the rows that passed another one.
+  [`SELECT count(*) FROM ${SMALL} WHERE share > 0.034`, [0]],
   [`SELECT count(*) FROM ${above(202)} WHERE n > mean`, [0]],
   [`SELECT count(*) FROM ${above(400)} WHERE n >= mean`, [5]],
   ['SELECT count(*) FROM shops WHERE n > (SELECT avg(n) FROM shops WHERE n > 202)', [0]],
@@ -65,6 +71,31 @@ test('a computed limit that is far from all cells widens nothing', async () => {
   expect(ofGuarded![0]!.low).toBeGreaterThan(0.9 * plain![0]!.low);
   expect(await intervalsOf(`SELECT count(*) FROM ${above(400)} WHERE n > mean / 2`)).toEqual([[{ low: 5, high: 5 }]]);
 });
+
+test('small groups that a filter drops lend no noise to the others', async () => {
+  const sizes = { 30: 1500, 35: 1500, 65: 1500, 70: 1500, 50: 130, 51: 130 };
+  const rows = Object.entries(sizes).flatMap(([percent, size]) =>
+    Array.from({ length: size }, (_, i) => `${percent}-${i},c${percent},${Number(i % 100 < Number(percent))}\n`),
+  );
+  const cities = ending.use(written({ 'people.csv': `person,city,bought\n${rows.join('')}` }));
+  using records = await fileRecords({ data: cities.data, subject: 'person' });
+  const text = `WITH cities AS (SELECT city, count(*) AS n, avg(bought) AS rate FROM people GROUP BY 1)
+    SELECT count(*) FROM (SELECT rate - avg(rate) OVER () AS lead FROM cities WHERE n > 500) large WHERE lead > 0`;
+  const { drawn } = await new Trial(records).read(
+    { text, name: 'It' },
+    { budget: 10, seed: '1', runs: 1 },
+    ({ statements }) => statements[0]!.result.rows[0]![0]!.interval,
+  );
+  expect(drawn).toEqual([{ low: 2, high: 2 }]);
+});
+
+test.each([
+  'SELECT count(*) FROM shops, (SELECT sum(n) AS total FROM shops) t GROUP BY left(shop, 2), total ORDER BY min(shop)',
+  `SELECT count(*) FROM shops a JOIN shops b ON left(a.shop, 2) = left(b.shop, 2)
+    GROUP BY a.shop, a.n ORDER BY a.shop`,
+])('a noised key that splits no group opens nothing in %s', async (select) =>
+  expect(await intervalsOf(select)).toEqual([[{ low: 10, high: 10 }]]),
+);
 
 test.each(['n / 202', 'floor(n / 202.0)', 'width_bucket(n, 0, 808, 4) - 1'])(
   'the lowest bucket of %s holds its 30 cells',

@@ -2,6 +2,7 @@
  * Finds how far a count or a sum of cells can move if they are grouped by a noised number, as in GROUP BY n / 100.
  * Draws can't show this. If 30 cells lie just below 100, about half of them fall into the next bucket in every draw.
  */
+import type { Row } from '@scs/planner/postgres';
 import { deviationAround, SIMULATIONS, z95OfAll } from '../../numbers/gaussian.ts';
 import { total } from '../../numbers/total.ts';
 import type { Cell } from '../estimate/cells.ts';
@@ -34,11 +35,13 @@ export const shiftsByBuckets = (evaluation: Evaluation): ((row: number, column: 
 
   // If the smallest steps take a cell out of its bucket on both sides, other cells can step over that bucket.
   const hasNarrowBuckets = (query: string): boolean => {
-    const bucketsOf = (others: CellsByBlock): string | undefined =>
-      rowsOver(evaluation, query, { cells: others })
-        ?.map((row) => String(row.at(-1)))
-        .toSorted()
-        .join();
+    const keysIn = (others: CellsByBlock): Row[] =>
+      rowsOver(evaluation, query, { cells: others })?.map((row) => row.slice(-2)) ?? [];
+    const keys = keysIn(cells);
+    // The number in GROUP BY shop, n splits no group, however narrow its buckets are.
+    const splitsGroups = new Set(keys.map(String)).size > new Set(keys.map(([exact]) => exact)).size;
+    if (!splitsGroups) return false;
+    const bucketsOf = (others: CellsByBlock): string => keysIn(others).map(String).toSorted().join();
     const own = bucketsOf(cells);
     const leaves = (cell: Cell, step: number): boolean => bucketsOf(withMoved(cell, step)) !== own;
     return noised.some((cell) => leaves(cell, -SMALLEST_STEP) && leaves(cell, SMALLEST_STEP));

@@ -17,7 +17,7 @@ import {
 } from '@scs/planner/postgres';
 import { comparisonsIn, type Comparisons } from './comparisons.ts';
 import { conditionsIn, unfilteredTexts } from './filters.ts';
-import { rowQuery, scopedSelects } from './row-queries.ts';
+import { rowQuery, scopedSelects, uncorrelated, unsortedText, type ScopedSelect } from './row-queries.ts';
 
 type Test<Of> = (of: Of) => boolean;
 
@@ -31,8 +31,8 @@ export interface Clauses {
   /** A count or a sum of cells, which is no window. */
   readonly isTotal: Test<string>;
   /**
-   * A query for each noised number that rows are grouped by, such as n / 100. Its last column has each row's bucket. A
-   * CASE or a comparison does not count.
+   * A query for each noised number that rows are grouped by, such as n / 100. Its last two columns have each row's keys
+   * without noise, and its bucket. A CASE or a comparison does not count.
    */
   readonly bucketQueries: () => readonly string[];
   /** Whether it can be negative although none of its measures can. */
@@ -139,18 +139,17 @@ const isTopList = (tree: unknown, isRank: Test<string>): boolean => {
   return isCut || reads(conditions, isRank) || calls(conditions, /^(min|max)$/);
 };
 
-/** The expressions of a SELECT's GROUP BY, also those that it names by their place or alias. */
-const groupKeysOf = ({ groupClause = [], targetList = [] }: SelectStmt): Node[] => {
+/** The expression that a key of GROUP BY names by its place or alias. PostgreSQL prefers a column to an alias. */
+const resolved = (key: Node, { targetList = [] }: SelectStmt, postgres: Postgres): Node => {
   const targets = targetList.map((target) => as('ResTarget', target)!);
-  const expressionsOf = (key: Node): Node[] => {
-    const parts = as('GroupingSet', key)?.content ?? as('RowExpr', key)?.args;
-    if (parts) return parts.flatMap(expressionsOf);
-    const byPlace = targets[(as('A_Const', key)?.ival?.ival ?? 0) - 1];
-    const byAlias = targets.filter(({ name }) => name === lastName(as('ColumnRef', key)?.fields));
-    return byPlace ? [byPlace.val!] : [key, ...byAlias.map(({ val }) => val!)];
-  };
-  return groupClause.flatMap(expressionsOf);
+  const written = lastName(as('ColumnRef', key)?.fields);
+  const isNamed = ({ name, val }: (typeof targets)[number]): boolean =>
+    name === written && !reads(val, (column) => column === name) && !spansRows(val, postgres);
+  return (targets[(as('A_Const', key)?.ival?.ival ?? 0) - 1] ?? targets.find(isNamed))?.val ?? key;
 };
+
+const keysWithin = (key: Node): Node[] =>
+  (as('GroupingSet', key)?.content ?? as('RowExpr', key)?.args)?.flatMap(keysWithin) ?? [key];
 
 const compares = (node: unknown): boolean =>
   findAll('A_Expr', node).some(({ name }) => /^([<=>]+|(NOT )?BETWEEN)$/.test(lastName(name)));
@@ -168,6 +167,15 @@ export const clausesOf = (sql: string, postgres: Postgres): Clauses => {
   const mayVary = (condition: unknown): boolean =>
     spansRows(condition, postgres) ||
     reads(condition, (name) => isMeasure(name) || isNoised(name) || spanning.has(name));
+  const bucketQueriesOf = (scoped: ScopedSelect): string[] => {
+    const { groupClause = [] } = scoped.select;
+    const expressionsOf = (keys: readonly Node[]): Node[] => keys.map((key) => resolved(key, scoped.select, postgres));
+    const exact = expressionsOf(groupClause).filter((key) => !('GroupingSet' in key) && !mayVary(key));
+    const exactKeys: Node = { RowExpr: { args: exact, row_format: 'COERCE_EXPLICIT_CALL' } };
+    return expressionsOf(groupClause.flatMap(keysWithin))
+      .filter(isBucket)
+      .map((key) => unsortedText(rowQuery(uncorrelated(scoped), [exactKeys, key], postgres), postgres));
+  };
   return {
     isRank,
     isPlace: (name) => isPlace(tree, name),
@@ -175,13 +183,7 @@ export const clausesOf = (sql: string, postgres: Postgres): Clauses => {
     isTotal: computedBy(tree, (node) =>
       findAll('FuncCall', node).some((call) => !call.over && /^(count|sum)$/.test(functionName(call))),
     ),
-    bucketQueries: once(() =>
-      scopedSelects(as('SelectStmt', tree[0]!.stmt)!, postgres).flatMap((scoped) =>
-        groupKeysOf(scoped.select)
-          .filter(isBucket)
-          .map((key) => rowQuery(scoped, [key], postgres)),
-      ),
-    ),
+    bucketQueries: once(() => scopedSelects(as('SelectStmt', tree[0]!.stmt)!).flatMap(bucketQueriesOf)),
     changesSign: computedBy(tree, (node) => mayTurnNegative(node) || reads(node, isKeyOrConstant)),
     addsCells: calls(tree, /^(sum|avg)$/),
     isTopList: isTopList(tree, isRank),

@@ -5,85 +5,86 @@
  */
 import { remembered } from '@scs/protocol/core';
 import { deviationAround, z95OfAll } from '../../numbers/gaussian.ts';
-import type { Decision } from './comparisons.ts';
+import type { Comparisons } from './comparisons.ts';
 import { amongMoreRows } from './same-rows.ts';
-import { follower, rowsOver, textToRerun, type Evaluation } from './simulation.ts';
+import { follower, rowsOver, textToRerun, type Evaluation, type Followed, type Input } from './simulation.ts';
 
-/** So many draws show the deviation of a comparison's two sides, and the noise of the cells that pass. */
+/** So many draws show a margin's deviation, and the noise of the cells that pass. */
 const DRAWS = [...Array(60).keys()];
 
 /** Each comparison doubles the runs, so further ones share the outcomes of the first. */
 const MOST_APART = 6;
 
-type Sides = readonly (string | null)[];
+/** The margins of a comparison's close calls, in the answer or in a draw. */
+type Margins = (draw?: number) => string[];
 
-const gapOf = ([left, right]: Sides = []): number => Number(left ?? Number.NaN) - Number(right ?? Number.NaN);
+/** A way decides all close calls of each of these comparisons alike. */
+type Way = readonly { readonly comparison: number; readonly outcome: boolean; readonly margins: Margins }[];
 
-interface Doubt {
-  readonly query: string;
-  readonly hasCloseCall: boolean;
-  /** Decides the close calls alike, in the answer or in a draw. */
-  readonly decision: (outcome: boolean, draw?: number) => Decision;
-}
+const decidedBy = (way: Way): number[] => way.map(({ comparison }) => comparison);
 
-/**
- * Measures the reach of a comparison's noise in each row. A limit such as avg(n) changes with the rows that pass an
- * earlier comparison, so a row is found again by either of its sides. Undefined if the sides are not numbers.
- */
-const doubtOf = (evaluation: Evaluation, query: string): Doubt | undefined => {
-  const sidesIn = (draw?: number): Sides[] =>
-    rowsOver(evaluation, query, { cells: evaluation.cells, draw, choosesAgain: true })?.map((row) => row.slice(-2)) ??
-    [];
-  const shown = sidesIn();
-  if (shown.length === 0) return undefined;
-  const drawn = DRAWS.map(sidesIn);
-  // A row is a close call if its slack is positive.
-  const slacks = shown.map(gapOf).map((gap, row) => {
-    const gaps = drawn.map((rows) => gapOf(rows[row]));
-    return z95OfAll(shown.length) * deviationAround(gap, gaps) - Math.abs(gap);
+const inputOf = ({ cells }: Evaluation, way: Way, draw?: number): Input => {
+  const outcomes = way.map(({ comparison, outcome, margins }) => [
+    comparison,
+    Object.fromEntries(margins(draw).map((margin) => [margin, outcome])),
+  ]);
+  return { cells, draw, choosesAgain: true, outcomes: JSON.stringify(Object.fromEntries(outcomes)) };
+};
+
+const closeMargins = (shown: readonly string[], marginsIn: Margins): Margins => {
+  if (shown.length === 0) return () => [];
+  // Rows are found again by their place, which a draw with other rows would shift.
+  const drawn = DRAWS.map(marginsIn).map((margins) => (margins.length === shown.length ? margins : []));
+  const reach = z95OfAll(shown.length);
+  const close = [...shown.keys()].filter((row) => {
+    const margin = Number(shown[row]);
+    const draws = drawn.map((margins) => Number(margins[row]));
+    return Math.abs(margin) < reach * deviationAround(margin, draws);
   });
-  const decision: Doubt['decision'] = (outcome, draw) => {
-    const left: Record<string, number> = {};
-    const right: Record<string, number> = {};
-    let unlisted = 0;
-    for (const [row, sides] of (draw === undefined ? shown : drawn[draw]!).entries()) {
-      // A row keeps its slack, so that each draw has the answer's close calls.
-      const reach = Math.abs(gapOf(sides)) + (slacks[row] ?? Number.NaN);
-      if (!Number.isFinite(reach)) continue;
-      left[sides[0]!] = Math.max(reach, left[sides[0]!] ?? 0);
-      right[sides[1]!] = Math.max(reach, right[sides[1]!] ?? 0);
-      unlisted = Math.max(reach, unlisted);
-    }
-    return { outcome, left, right, unlisted };
+  return (draw) => close.flatMap((row) => (draw === undefined ? shown : drawn[draw]!)[row] ?? []);
+};
+
+/** Decides the comparisons in turn. The close calls of each are those that the earlier outcomes leave it with. */
+const waysOf = (evaluation: Evaluation, { count, marginQueries }: Comparisons): Way[] => {
+  // Most comparisons have the same margins in every way, and need their draws only once.
+  const known = new Map<string, Margins>();
+  const isCorrelated = remembered(
+    (comparison: number) => !rowsOver(evaluation, marginQueries(comparison, [], false)[0]!, inputOf(evaluation, [])),
+  );
+  const closeIn = (way: Way, comparison: number): Margins => {
+    const parts = marginQueries(comparison, decidedBy(way), isCorrelated(comparison)).map((sql) => {
+      const marginsIn: Margins = (draw) =>
+        rowsOver(evaluation, sql, inputOf(evaluation, way, draw))?.map((row) => row.at(-1) ?? 'NaN') ?? [];
+      const shown = marginsIn();
+      return known.getOrInsertComputed(`${comparison} ${shown.join()}`, () => closeMargins(shown, marginsIn));
+    });
+    return (draw) => parts.flatMap((part) => part(draw));
   };
-  return { query, hasCloseCall: slacks.some((slack) => slack > 0), decision };
+  const continued = (way: Way, comparison: number): Way[] => {
+    if (comparison === count) return [way];
+    const margins = closeIn(way, comparison);
+    if (margins().length === 0) return continued(way, comparison + 1);
+    const outcomes = way.length < MOST_APART ? [false, true] : [way[way.length - MOST_APART]!.outcome];
+    return outcomes.flatMap((outcome) => continued([...way, { comparison, outcome, margins }], comparison + 1));
+  };
+  return continued([], 0);
 };
 
 /** Gives further numbers that a shown value's interval must hold. There are none without a close call. */
 export const valuesByCloseCalls = (evaluation: Evaluation): ((row: number, column: number) => number[]) => {
-  const { statement, columns, cells, clauses, shown } = evaluation;
-  const { sideQueries, withDecisions } = clauses.comparisons(textToRerun(evaluation).sql, statement.blocks.length);
-  // A comparison that is clear among all rows can be close among those that pass another, so none is left out.
-  const doubts = sideQueries
-    .flatMap((query) => doubtOf(evaluation, query) ?? [])
-    .toSorted((a, b) => Number(b.hasCloseCall) - Number(a.hasCloseCall));
-  if (doubts.length === 0) return () => [];
-  // A way decides all close calls of a comparison alike, by one of its bits.
-  const ways = [...Array(2 ** Math.min(doubts.length, MOST_APART)).keys()];
-  const sql = withDecisions(doubts.map(({ query }) => query));
-  const follow = follower({ ...evaluation, decisions: doubts.map(() => '{}') }, sql, amongMoreRows);
-  const run = (way: number, draw?: number) => {
-    const decisions = doubts.map(({ decision }, i) =>
-      JSON.stringify(decision((way >> (i % MOST_APART)) % 2 === 1, draw)),
-    );
-    return follow({ cells, draw, choosesAgain: true, decisions });
-  };
-  const answers = ways.map((way) => run(way));
+  const { statement, columns, clauses, shown } = evaluation;
+  const comparisons = clauses.comparisons(textToRerun(evaluation).sql, statement.blocks.length);
+  const ways = waysOf(evaluation, comparisons);
+  if (ways.length === 1) return () => [];
+  const followerOf = remembered((sql: string) => follower({ ...evaluation, outcomes: '{}' }, sql, amongMoreRows));
+  const followers = ways.map((way) => followerOf(comparisons.withOutcomes(decidedBy(way))));
+  const run = (way: number, draw?: number): Followed => followers[way]!(inputOf(evaluation, ways[way]!, draw));
+  const answers = ways.map((_, way) => run(way));
   const drawsOf = remembered((way: number) => DRAWS.map((draw) => run(way, draw)));
   return (row, column) => {
     // A count or a sum over no cells has no row, or is NULL.
     const withoutCells = clauses.isTotal(columns[column]!.name) ? 0 : Number.NaN;
-    const valueIn = ({ textAt, hasFailed }: ReturnType<typeof run>): number =>
+    const valueIn = ({ textAt, hasFailed }: Followed): number =>
       hasFailed ? Number.NaN : Number(textAt(row, column) ?? withoutCells);
     const values = answers.map(valueIn);
     const known = values.filter(Number.isFinite);

@@ -1,26 +1,34 @@
-/** Finds the comparisons of noised numbers in a statement's post-processing, such as n > 100, wherever they stand. */
-import { allOf, as, binaryOperation, nameNodes, rewrite, type Node, type Postgres } from '@scs/planner/postgres';
-import { unfilteredTexts } from './filters.ts';
-import { expressionOf, ownNodes, rowQuery, scopedSelects } from './row-queries.ts';
+/**
+ * Finds the comparisons of noised numbers in a statement's post-processing, such as n > 100, wherever they stand. The
+ * margin of a comparison in a row is its left side minus its right side.
+ */
+import { allOf, as, binaryOperation, nameNodes, rewrite, walk, type Node, type Postgres } from '@scs/planner/postgres';
+import { filtersOf, TRUE, unfilteredTexts } from './filters.ts';
+import {
+  expressionOf,
+  ownNodes,
+  rowQuery,
+  scopedSelects,
+  uncorrelated,
+  unsortedText,
+  type ScopedSelect,
+} from './row-queries.ts';
 
-/** Decides a comparison in the rows whose two sides are nearer to each other than the reach of both. */
-export interface Decision {
-  readonly outcome: boolean;
-  /** The reach of each side, by the text of its value. */
-  readonly left: Readonly<Record<string, number>>;
-  readonly right: Readonly<Record<string, number>>;
-  /** The reach of a row whose sides are both unlisted. */
-  readonly unlisted: number;
-}
-
+/**
+ * The comparisons are numbered, each after those whose rows it reads. The texts have a further parameter: a JSON object
+ * that gives some margins of each `decided` comparison an outcome. Other comparisons stay as they are, since one of
+ * dates or texts has no margin.
+ */
 export interface Comparisons {
-  /** A query for each comparison. Its last two columns are the sides, in all rows that noise could let through. */
-  readonly sideQueries: readonly string[];
+  readonly count: number;
   /**
-   * The post-processing with a further parameter for each of these queries: a `Decision` in JSON. Other comparisons
-   * stay as they are, since the sides of some are dates or texts.
+   * Queries whose last column has a comparison's margins. One reads the rows that pass the earlier filters, since a
+   * limit such as avg(n) changes with those. The other reads all rows, since noise can bring any of them past a LIMIT.
+   * Those of a correlated subquery fail without `isCorrelated`.
    */
-  readonly withDecisions: (queries: readonly string[]) => string;
+  readonly marginQueries: (comparison: number, decided: readonly number[], isCorrelated: boolean) => readonly string[];
+  /** The post-processing itself. */
+  readonly withOutcomes: (decided: readonly number[]) => string;
 }
 
 const operation = (lexpr: Node, operator: string, rexpr: Node): Node => ({
@@ -36,22 +44,17 @@ const withoutBetween = (tree: Node): Node =>
     return kind === 'AEXPR_BETWEEN' ? both : { BoolExpr: { boolop: 'NOT_EXPR', args: [both] } };
   });
 
-const sidesOf = (comparison: Node, postgres: Postgres): string[] => {
+const marginOf = (comparison: Node): Node => {
   const { left, right } = binaryOperation(comparison)!;
-  return [left, right].map((side) => `(${postgres.deparse(side)})::numeric`);
+  const asNumber = (arg: Node): Node => ({ TypeCast: { arg, typeName: { names: nameNodes('numeric'), typemod: -1 } } });
+  return operation(asNumber(left), '-', asNumber(right));
 };
 
-/** Applies the `Decision` in a parameter. PostgreSQL's `least` passes over the NULL of an unlisted side. */
-const decided = (comparison: Node, parameter: number, postgres: Postgres): Node => {
-  const [left, right] = sidesOf(comparison, postgres);
-  const decision = `$${parameter}::jsonb`;
-  const reachOf = (side: string, value = ''): string => `(${decision} -> '${side}' ->> ${value}::text)::numeric`;
-  const reach = `least(${reachOf('left', left)}, ${reachOf('right', right)}, (${decision} ->> 'unlisted')::numeric)`;
-  const outcome = `(${decision} ->> 'outcome')::boolean`;
-  return expressionOf(
-    `CASE WHEN abs(${left} - ${right}) < ${reach} THEN ${outcome} ELSE ${postgres.deparse(comparison)} END`,
-    postgres,
-  );
+/** A condition is tested in all rows of its clause, so the conditions beside it choose none. */
+const filtersBeside = (comparison: Node, { select }: ScopedSelect): Node[] => {
+  const { havingClause, ...beforeGroups } = select;
+  const clauses = [filtersOf(beforeGroups), filtersOf(havingClause ? { havingClause } : {})];
+  return clauses.find((filters) => walk(filters).includes(comparison)) ?? [];
 };
 
 /** `mayVary` says whether noise can change a condition. `parameters` counts those that the text already has. */
@@ -62,26 +65,38 @@ export const comparisonsIn = (
   postgres: Postgres,
 ): Comparisons => {
   const tree = withoutBetween(postgres.parse(sql)[0]!.stmt!);
-  const queryOf = new Map<object | undefined, string>();
-  for (const scoped of scopedSelects(as('SelectStmt', tree)!, postgres))
-    for (const A_Expr of ownNodes(scoped.select).flatMap((node) => as('A_Expr', node) ?? [])) {
-      const { operator = '' } = binaryOperation({ A_Expr }) ?? {};
-      if (!/^[<=>]+$/.test(operator) || !mayVary({ A_Expr })) continue;
-      const sides = sidesOf({ A_Expr }, postgres).map((side) => expressionOf(side, postgres));
-      const filtered = rowQuery(scoped, sides, postgres);
-      queryOf.set(A_Expr, unfilteredTexts(filtered, mayVary, postgres).at(-1) ?? filtered);
-    }
-  const withDecisions = <Tree>(part: Tree, queries: readonly string[]): Tree =>
+  const outcomes = `$${parameters + 1}::jsonb`;
+  const isComparison = (node: Node): boolean => /^[<=>]+$/.test(binaryOperation(node)?.operator ?? '') && mayVary(node);
+  const found = scopedSelects(as('SelectStmt', tree)!).flatMap((scoped) =>
+    (ownNodes(scoped.select) as Node[]).filter(isComparison).map((node) => ({ node, scoped })),
+  );
+  // PostgreSQL refuses a parameter that the query does not read.
+  const queryOf = (node: Node, scoped: ScopedSelect): Node =>
+    rowQuery(scoped, [expressionOf(`${outcomes} IS NULL`, postgres), marginOf(node)], postgres);
+  // GROUP BY repeats an expression of the select list, and both must stay alike.
+  const alike = [...Map.groupBy(found, ({ node, scoped }) => postgres.deparse(queryOf(node, scoped))).values()];
+  const numberOf = new Map(alike.flatMap((group, number) => group.map(({ node }) => [node, number])));
+
+  const rewritten = <Part>(part: Part, decided: readonly number[], leftOut: readonly Node[] = []): Part =>
     rewrite(part, (node) => {
-      const comparison = as('A_Expr', node);
-      const place = queries.indexOf(queryOf.get(comparison) ?? '');
-      if (!comparison || place < 0) return undefined;
+      if (leftOut.includes(node)) return TRUE;
+      const number = numberOf.get(node) ?? -1;
+      if (!decided.includes(number)) return undefined;
       // A side may hold a subquery with a comparison of its own.
-      return decided({ A_Expr: withDecisions(comparison, queries) }, parameters + 1 + place, postgres);
+      const comparison = { A_Expr: rewritten(as('A_Expr', node)!, decided) };
+      const outcome = `${outcomes} -> '${number}' ->> (${postgres.deparse(marginOf(comparison))})::text`;
+      return expressionOf(`coalesce((${outcome})::boolean, ${postgres.deparse(comparison)})`, postgres);
     });
   return {
-    // GROUP BY repeats an expression of the select list, and both must stay alike.
-    sideQueries: [...new Set(queryOf.values())],
-    withDecisions: (queries) => postgres.deparse(withDecisions(tree, queries)),
+    count: alike.length,
+    marginQueries: (comparison, decided, isCorrelated) => {
+      const { node, scoped } = alike[comparison]![0]!;
+      const query = queryOf(node, isCorrelated ? scoped : uncorrelated(scoped));
+      const leftOut = filtersBeside(node, scoped).filter(mayVary);
+      const filtered = unsortedText(rewritten(query, decided, leftOut), postgres);
+      const unfiltered = unfilteredTexts(filtered, mayVary, postgres).slice(-1);
+      return [filtered, ...unfiltered.map((text) => unsortedText(postgres.parse(text)[0]!.stmt!, postgres))];
+    },
+    withOutcomes: (decided) => postgres.deparse(rewritten(tree, decided)),
   };
 };

@@ -32,14 +32,14 @@ const equatesColumns = (node: Node): boolean => {
 };
 
 /** An equality between tables pairs their rows, and is no filter. */
-const filtersOf = (select: SelectStmt): Node[] =>
+export const filtersOf = (select: SelectStmt): Node[] =>
   [select.whereClause, select.havingClause, ...innerJoinsOf(select).map(({ quals }) => quals)]
     .flatMap(conjuncts)
     .filter((node) => fromItems(select.fromClause).length < 2 || !equatesColumns(node));
 
 export const conditionsIn = (tree: unknown): Node[] => selectsIn(tree).flatMap(filtersOf);
 
-const TRUE: Node = { A_Const: { boolval: { boolval: true } } };
+export const TRUE: Node = { A_Const: { boolval: { boolval: true } } };
 
 /** Changes the SELECT in place, and says whether it had such a filter. */
 const removeFilters = (select: SelectStmt, mayVary: (condition: Node) => boolean): boolean => {

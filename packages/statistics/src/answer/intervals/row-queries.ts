@@ -1,10 +1,19 @@
 /** Builds queries that show what an expression of a statement's post-processing gives in each row, wherever it stands. */
-import { as, findOwn, functionName, walk, type Node, type Postgres, type SelectStmt } from '@scs/planner/postgres';
+import {
+  as,
+  findOwn,
+  functionName,
+  rewrite,
+  walk,
+  type Node,
+  type Postgres,
+  type SelectStmt,
+} from '@scs/planner/postgres';
 
 export interface ScopedSelect {
   readonly select: SelectStmt;
-  /** The WITH clauses in whose scope it stands. The innermost comes first. */
-  readonly scopes: readonly string[];
+  /** The clauses whose names it may read. The innermost comes first. */
+  readonly scopes: readonly Pick<SelectStmt, 'withClause' | 'fromClause'>[];
 }
 
 const selectOf = (sql: string, postgres: Postgres): SelectStmt => as('SelectStmt', postgres.parse(sql)[0]!.stmt)!;
@@ -12,44 +21,64 @@ const selectOf = (sql: string, postgres: Postgres): SelectStmt => as('SelectStmt
 export const expressionOf = (text: string, postgres: Postgres): Node =>
   as('ResTarget', selectOf(`SELECT ${text}`, postgres).targetList![0])!.val!;
 
-/** The nodes of a SELECT, without those of the SELECTs within it. */
-export const ownNodes = (select: SelectStmt): object[] =>
-  walk({ ...select, larg: undefined, rarg: undefined }, (node) => !('SelectStmt' in node));
-
-/** Finds this SELECT and all within it. */
-export const scopedSelects = (
-  select: SelectStmt,
-  postgres: Postgres,
-  outer: readonly string[] = [],
-): ScopedSelect[] => {
-  const { withClause, larg, rarg } = select;
-  const own = withClause && postgres.deparse({ SelectStmt: { ...selectOf('SELECT *', postgres), withClause } });
-  const scopes = own ? [own, ...outer] : outer;
-  const inner = [larg, rarg, ...ownNodes(select).map((node) => as('SelectStmt', node))];
-  return [{ select, scopes }, ...inner.flatMap((one) => (one ? scopedSelects(one, postgres, scopes) : []))];
+/** The nodes of a SELECT, without those of the SELECTs within it. Each comes after those that it reads. */
+export const ownNodes = (select: SelectStmt): object[] => {
+  const { withClause, fromClause, whereClause, havingClause, larg: _left, rarg: _right, ...later } = select;
+  const nodesOf = (clause: unknown): object[] => walk(clause, (node) => !('SelectStmt' in node));
+  const clauses = [fromClause, whereClause, havingClause, later];
+  return [...nodesOf(withClause), ...clauses.flatMap((clause) => nodesOf(clause).toReversed())];
 };
+
+/** Finds all SELECTs within this one, and then itself. */
+export const scopedSelects = (select: SelectStmt, outer: ScopedSelect['scopes'] = []): ScopedSelect[] => {
+  const { withClause, fromClause, larg, rarg } = select;
+  const scopes = withClause ? [{ withClause }, ...outer] : outer;
+  const own = ownNodes(select);
+  const mayBeCorrelated = own.map((node) => {
+    const { lateral, subquery } = as('RangeSubselect', node) ?? {};
+    return as('SelectStmt', lateral ? subquery : as('SubLink', node)?.subselect);
+  });
+  const inner = [...own.map((node) => as('SelectStmt', node)), larg, rarg].flatMap((one) =>
+    one ? scopedSelects(one, fromClause && mayBeCorrelated.includes(one) ? [{ fromClause }, ...scopes] : scopes) : [],
+  );
+  return [...inner, { select, scopes }];
+};
+
+/** Leaves out the outer rows, for each of which a correlated subquery runs. They would repeat any other's rows. */
+export const uncorrelated = ({ select, scopes }: ScopedSelect): ScopedSelect => ({
+  select,
+  scopes: scopes.filter(({ withClause }) => withClause),
+});
 
 /** An expression of aggregates has a value for each group, and any other has one for each row of FROM. */
 const selectOfValues = (select: SelectStmt, values: readonly Node[], postgres: Postgres): SelectStmt => {
-  const { fromClause, whereClause, windowClause, groupClause, targetList = [] } = select;
+  const { fromClause, whereClause, windowClause, groupClause, havingClause, targetList = [] } = select;
   const isOfGroups = findOwn('FuncCall', values).some(
     (call) => !call.over && postgres.functions.get(functionName(call)) === 'aggregate',
   );
-  const parts = Object.entries({ fromClause, whereClause, windowClause, ...(isOfGroups && { groupClause }) });
+  const parts = { fromClause, whereClause, windowClause, ...(isOfGroups && { groupClause, havingClause }) };
   return {
     ...selectOf('SELECT', postgres),
-    ...Object.fromEntries(parts.filter(([, part]) => part)),
+    ...Object.fromEntries(Object.entries(parts).filter(([, part]) => part)),
     targetList: [...(isOfGroups ? targetList : []), ...values.map((val) => ({ ResTarget: { val } }))],
   };
 };
 
-/** The query's last columns are the `values`. It sorts nothing, so that noise does not change the order of its rows. */
-export const rowQuery = ({ select, scopes }: ScopedSelect, values: readonly Node[], postgres: Postgres): string => {
-  const own = postgres.deparse({ SelectStmt: selectOfValues(select, values, postgres) });
-  const scoped = selectOf(
-    scopes.reduce((inner, scope) => `${scope} FROM (${inner}) own`, own),
-    postgres,
+/** The query's last columns are the `values`. It shares its nodes with the statement. */
+export const rowQuery = ({ select, scopes }: ScopedSelect, values: readonly Node[], postgres: Postgres): Node =>
+  scopes.reduce(
+    (subquery: Node, scope): Node => {
+      const own = { RangeSubselect: { lateral: true, subquery, alias: { aliasname: 'own' } } };
+      const fromClause = [...(scope.fromClause ?? []), own];
+      return { SelectStmt: { ...selectOf('SELECT own.*', postgres), ...scope, fromClause } };
+    },
+    { SelectStmt: selectOfValues(select, values, postgres) },
   );
-  for (const node of walk(scoped)) delete as('SelectStmt', node)?.sortClause;
-  return postgres.deparse({ SelectStmt: scoped });
+
+/** Leaves out each ORDER BY that chooses no rows, so that noise does not change the order of the rest. */
+export const unsortedText = (query: Node, postgres: Postgres): string => {
+  const copy = rewrite(query, () => undefined);
+  for (const select of walk(copy).map((node) => as('SelectStmt', node)))
+    if (select && !(select.limitCount ?? select.limitOffset ?? select.distinctClause)) delete select.sortClause;
+  return postgres.deparse(copy);
 };

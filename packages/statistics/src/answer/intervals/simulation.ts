@@ -58,23 +58,23 @@ export interface Rerun {
 }
 
 /** A run's cells, or one `draw` of them. With `choosesAgain`, HAVING and ORDER BY read it too. */
-interface Input {
+export interface Input {
   readonly cells: CellsByBlock;
   readonly draw?: number | undefined;
   readonly choosesAgain?: boolean;
-  /** The further parameters of `Comparisons.withDecisions`. */
-  readonly decisions?: readonly string[];
+  /** The further parameter of `Comparisons`. */
+  readonly outcomes?: string;
 }
 
 /** Other numbers can make the statement fail, as by a negative root. It then gives undefined. */
 export const rowsOver = (
   { statement, postgres }: Evaluation,
   sql: string,
-  { cells, draw, choosesAgain, decisions = [] }: Input,
+  { cells, draw, choosesAgain, outcomes }: Input,
 ): readonly Row[] | undefined => {
   try {
     const parameters = statement.blocks.map((block) => cellsJson(block, cells.get(block)!, draw, choosesAgain));
-    return postgres.query(sql, [...parameters, ...decisions]).rows;
+    return postgres.query(sql, outcomes === undefined ? parameters : [...parameters, outcomes]).rows;
   } catch (error) {
     if (!(error instanceof PostgresError)) throw error;
     return undefined;

@@ -73,7 +73,7 @@ export const anEvaluation = (
       readsNeighbours: () => false,
       isFiltered: false,
       unfiltered: () => [],
-      comparisons: (sql) => ({ sideQueries: [], withDecisions: () => sql }),
+      comparisons: (sql) => ({ count: 0, marginQueries: () => [], withOutcomes: () => sql }),
       ...changes.clauses,
     },
     postgres: { query } as unknown as Postgres,
