@@ -12,6 +12,10 @@ import { follower, rowsOver, textToRerun, type Evaluation, type Followed, type I
 /** So many draws show a margin's deviation, and the noise of the cells that pass. */
 const DRAWS = [...Array(60).keys()];
 
+/** A comparison of all pairs of 400 cells has 160,000 margins, and 60 draws of them would take a minute. */
+const MOST_DRAWN_MARGINS = 600_000;
+const FEWEST_DRAWS = 5;
+
 /** Each comparison doubles the runs, so further ones share the outcomes of the first. */
 const MOST_APART = 6;
 
@@ -33,15 +37,16 @@ const inputOf = ({ cells }: Evaluation, way: Way, draw?: number): Input => {
 
 const closeMargins = (shown: readonly string[], marginsIn: Margins): Margins => {
   if (shown.length === 0) return () => [];
+  const affordable = DRAWS.slice(0, Math.max(FEWEST_DRAWS, MOST_DRAWN_MARGINS / shown.length));
   // Rows are found again by their place, which a draw with other rows would shift.
-  const drawn = DRAWS.map(marginsIn).map((margins) => (margins.length === shown.length ? margins : []));
+  const drawn = affordable.map(marginsIn).map((margins) => (margins.length === shown.length ? margins : []));
   const reach = z95OfAll(shown.length);
   const close = [...shown.keys()].filter((row) => {
     const margin = Number(shown[row]);
     const draws = drawn.map((margins) => Number(margins[row]));
     return Math.abs(margin) < reach * deviationAround(margin, draws);
   });
-  return (draw) => close.flatMap((row) => (draw === undefined ? shown : drawn[draw]!)[row] ?? []);
+  return (draw) => close.flatMap((row) => (draw === undefined ? shown : drawn[draw])?.[row] ?? []);
 };
 
 /** Decides the comparisons in turn. The close calls of each are those that the earlier outcomes leave it with. */
