@@ -1,4 +1,4 @@
-/** Builds queries that show what an expression of a statement's post-processing gives in each row, wherever it stands. */
+/** Builds queries that show what an expression of a statement's post-processing gives in each row. */
 import {
   as,
   findOwn,
@@ -44,7 +44,7 @@ export const scopedSelects = (select: SelectStmt, outer: ScopedSelect['scopes'] 
   return [...inner, { select, scopes }];
 };
 
-/** Leaves out the outer rows, for each of which a correlated subquery runs. They would repeat any other's rows. */
+/** Leaves out the outer FROM clauses. They would repeat an uncorrelated subquery's rows for each outer row. */
 export const uncorrelated = ({ select, scopes }: ScopedSelect): ScopedSelect => ({
   select,
   scopes: scopes.filter(({ withClause }) => withClause),

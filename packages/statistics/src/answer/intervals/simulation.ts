@@ -62,7 +62,7 @@ export interface Input {
   readonly cells: CellsByBlock;
   readonly draw?: number | undefined;
   readonly choosesAgain?: boolean;
-  /** The further parameter of `Comparisons`. */
+  /** The outcomes of the close calls in JSON, for a text of `Comparisons`. */
   readonly outcomes?: string;
 }
 
