@@ -17,6 +17,7 @@ const CELLS = 'SELECT shop, count(DISTINCT subject) AS n FROM visits GROUP BY 1'
 const above = (limit: number) => `(SELECT n, avg(n) OVER () AS mean FROM shops WHERE n > ${limit}) large`;
 const SMALL = '(SELECT n * 1.0 / sum(n) OVER () AS share FROM shops WHERE n < 400) small';
 const RUNS = LONG_RUN ? 20 : 2;
+const ANY_COUNT = { low: 0, high: Infinity };
 
 /** For each run, the intervals of the first row. */
 const intervalsOf = async (select: string, runs = 1) => {
@@ -42,6 +43,17 @@ test.each([
   ['SELECT count(*) FROM shops a WHERE EXISTS (SELECT FROM shops b WHERE a.shop = b.shop AND b.n > 202)', [5]],
   ['SELECT sum((SELECT count(*) FROM shops b WHERE b.n > a.n + 2)) FROM shops a', [150]],
   ['SELECT sum(k) FROM shops a, LATERAL (SELECT (a.n > 202)::int AS k) large', [5]],
+  ['SELECT count(b.shop) FROM shops a LEFT JOIN shops b ON a.shop = b.shop AND b.n >= 199', [35]],
+  ['SELECT count(b.shop) FROM shops a LEFT JOIN shops b ON b.n > a.n + 2', [150]],
+  ['SELECT count(x.n) FROM shops a LEFT JOIN LATERAL (SELECT n FROM shops WHERE n > a.n + 2 LIMIT 1) x ON true', [30]],
+  // Both comparisons have the same margins.
+  [
+    `SELECT CASE WHEN n < 199 THEN 'small' WHEN n >= 199 THEN 'large' END, count(*) FROM shops GROUP BY 1 ORDER BY 1`,
+    [35],
+  ],
+  ['SELECT sum(CASE WHEN n > 202 THEN 1 WHEN n < 202 THEN -1 END) FROM shops', [-25]],
+  // The logarithm fails in the rows that the first condition keeps from it.
+  ['SELECT count(*) FROM shops WHERE CASE WHEN n < 400 THEN ln(400 - n) < ln(198) END', [0]],
   // These limits are computed from the rows that passed another one.
   [`SELECT count(*) FROM ${SMALL} WHERE share > 0.034`, [0]],
   [`SELECT count(*) FROM ${above(202)} WHERE n > mean`, [0]],
@@ -130,21 +142,40 @@ test.each([
   'SELECT count(*) FROM shops WHERE n > 400 GROUP BY ROLLUP (n) ORDER BY 1',
 ])('%s does not claim one cell for a bucket', async (select) => {
   const runs = await intervalsOf(select, RUNS);
-  expect(runs.map(([count]) => count)).toMatchObject(runs.map(() => ({ low: 0, high: Infinity })));
+  expect(runs.map(([count]) => count)).toMatchObject(runs.map(() => ANY_COUNT));
 });
 
-test('buckets of 200 cells have no limits', async () => {
-  const manyShops = ending.use(
-    written({ 'visits.csv': `person,shop\n${Array.from({ length: 40_000 }, (_, i) => `${i},${i % 200}\n`).join('')}` }),
-  );
+test('a bucket in a correlated subquery does not claim one cell', async () => {
+  const smallest = 'SELECT count(*) FROM shops b WHERE b.shop >= a.shop GROUP BY b.n ORDER BY 1 LIMIT 1';
+  expect(await intervalsOf(`SELECT (${smallest}) FROM shops a WHERE shop = 's30'`)).toMatchObject([
+    [{ high: Infinity }],
+  ]);
+});
+
+/** The interval of the first value, over so many shops of 200 people. */
+const intervalOverShops = async (count: number, select: string) => {
+  const rows = Array.from({ length: 200 * count }, (_, person) => `${person},${person % count}\n`);
+  const manyShops = ending.use(written({ 'visits.csv': `person,shop\n${rows.join('')}` }));
   using records = await fileRecords({ data: manyShops.data, subject: 'person' });
-  const text = `WITH shops AS (${CELLS}) SELECT count(*) FROM shops GROUP BY n / 1000`;
   const { drawn } = await new Trial(records).read(
-    { text, name: 'It' },
+    { text: `WITH shops AS (${CELLS}) ${select}`, name: 'It' },
     { budget: 50, seed: '1', runs: 1 },
     ({ statements }) => statements[0]!.result.rows[0]![0]!.interval,
   );
-  expect(drawn).toEqual([{ low: 0, high: Infinity }]);
+  return drawn[0];
+};
+
+test('buckets of 200 cells have no limits', async () =>
+  expect(await intervalOverShops(200, 'SELECT count(*) FROM shops GROUP BY n / 1000')).toEqual(ANY_COUNT));
+
+test('a comparison of a million triples of cells is answered without limits', async () => {
+  const select = 'SELECT count(*) FROM shops a WHERE EXISTS (SELECT FROM shops b, shops c WHERE b.n + c.n > a.n)';
+  expect(await intervalOverShops(100, select)).toEqual(ANY_COUNT);
+});
+
+test('a comparison in a lateral subquery has one margin for each pair of cells', async () => {
+  const select = 'SELECT count(*) FROM shops a, LATERAL (SELECT FROM shops b WHERE b.n > a.n + 1000 LIMIT 1) larger';
+  expect(await intervalOverShops(60, select)).toEqual({ low: 0, high: 0 });
 });
 
 test.each([
@@ -153,6 +184,11 @@ test.each([
 ])('the buckets of %s have exact counts, since their edges are far from all cells', async (select) => {
   const [intervals] = await intervalsOf(select);
   expect(intervals![0]).toEqual({ low: 30, high: 30 });
+});
+
+test('buckets whose edges are far from all cells add nothing to the noise of a sum', async () => {
+  const [byKey] = await intervalsOf(`SELECT sum(n) FROM shops WHERE shop < 's30'`);
+  expect(await intervalsOf('SELECT sum(n) FROM shops GROUP BY n / 400 ORDER BY n / 400')).toEqual([byKey]);
 });
 
 test('only the cells near a limit are in doubt', async () =>

@@ -23,6 +23,27 @@ const SMALLEST_STEP = 0.25;
 /** A cell moves by these shares of its reach. */
 const STEPS = [SMALLEST_STEP, 0.5, 0.75, 1].flatMap((step) => [-step, step]);
 
+interface Grouping {
+  /** The number in GROUP BY shop, n splits no group, however narrow its buckets are. */
+  readonly splitsGroups: boolean;
+  /** Whether these cells put some row into another bucket. */
+  readonly changesWith: (cells: CellsByBlock) => boolean;
+}
+
+/** Undefined if the query of the buckets fails, as that of a correlated subquery does. */
+const groupingOf = (evaluation: Evaluation, query: string): Grouping | undefined => {
+  const keysIn = (cells: CellsByBlock): Row[] | undefined =>
+    rowsOver(evaluation, query, { cells })?.map((row) => row.slice(-2));
+  const keys = keysIn(evaluation.cells);
+  if (!keys) return undefined;
+  const textOf = (rows: readonly Row[] = []): string => rows.map(String).toSorted().join();
+  const own = textOf(keys);
+  return {
+    splitsGroups: new Set(keys.map(String)).size > new Set(keys.map(([exact]) => exact)).size,
+    changesWith: (cells) => textOf(keysIn(cells)) !== own,
+  };
+};
+
 /** Moves each cell alone, and adds up the most that each can give to a bucket or take from it. */
 export const shiftsByBuckets = (evaluation: Evaluation): ((row: number, column: number) => readonly number[]) => {
   const { cells, clauses, shown } = evaluation;
@@ -33,23 +54,21 @@ export const shiftsByBuckets = (evaluation: Evaluation): ((row: number, column: 
   const withMoved = (moved: Cell, step: number): CellsByBlock =>
     shifted(cells, ({ value, draws }, cell) => (cell === moved ? step * reach * deviationAround(value, draws()) : 0));
 
+  const groupings = clauses.bucketQueries().map((query) => groupingOf(evaluation, query));
+  if (!groupings.every((grouping) => grouping !== undefined)) return () => BOTH_SIDES;
   // If the smallest steps take a cell out of its bucket on both sides, other cells can step over that bucket.
-  const hasNarrowBuckets = (query: string): boolean => {
-    const keysIn = (others: CellsByBlock): Row[] =>
-      rowsOver(evaluation, query, { cells: others })?.map((row) => row.slice(-2)) ?? [];
-    const keys = keysIn(cells);
-    // The number in GROUP BY shop, n splits no group, however narrow its buckets are.
-    const splitsGroups = new Set(keys.map(String)).size > new Set(keys.map(([exact]) => exact)).size;
-    if (!splitsGroups) return false;
-    const bucketsOf = (others: CellsByBlock): string => keysIn(others).map(String).toSorted().join();
-    const own = bucketsOf(cells);
-    const leaves = (cell: Cell, step: number): boolean => bucketsOf(withMoved(cell, step)) !== own;
-    return noised.some((cell) => leaves(cell, -SMALLEST_STEP) && leaves(cell, SMALLEST_STEP));
-  };
-  if (clauses.bucketQueries().some(hasNarrowBuckets)) return () => BOTH_SIDES;
+  const isNarrow = ({ splitsGroups, changesWith }: Grouping): boolean =>
+    splitsGroups &&
+    noised.some((cell) => [-SMALLEST_STEP, SMALLEST_STEP].every((step) => changesWith(withMoved(cell, step))));
+  if (groupings.some(isNarrow)) return () => BOTH_SIDES;
 
   const follow = follower(evaluation, textToRerun(evaluation).sql, amongMoreRows);
-  const runsByCell = noised.map((moved) => STEPS.map((step) => follow({ cells: withMoved(moved, step) })));
+  // The draws already show what a cell's noise adds to a sum while the cell stays in its bucket.
+  const runsByCell = noised.map((moved) =>
+    STEPS.map((step) => withMoved(moved, step))
+      .filter((others) => groupings.some(({ changesWith }) => changesWith(others)))
+      .map((others) => follow({ cells: others })),
+  );
   // A bucket that has lost its last cell has no row.
   const shiftIn = ({ textAt, hasFailed }: Followed, row: number, column: number): number =>
     hasFailed ? 0 : Number(textAt(row, column) ?? 0) - Number(shown[row]![column]);

@@ -3,7 +3,7 @@
  * margin of a comparison in a row is its left side minus its right side.
  */
 import { allOf, as, binaryOperation, nameNodes, rewrite, walk, type Node, type Postgres } from '@scs/planner/postgres';
-import { filtersOf, TRUE, unfilteredTexts } from './filters.ts';
+import { filtersOf, outerFiltersOf, TRUE, unfilteredTexts } from './filters.ts';
 import {
   expressionOf,
   ownNodes,
@@ -53,7 +53,7 @@ const marginOf = (comparison: Node): Node => {
 /** A condition is tested in all rows of its clause, so the conditions beside it choose none. */
 const filtersBeside = (comparison: Node, { select }: ScopedSelect): Node[] => {
   const { havingClause, ...beforeGroups } = select;
-  const clauses = [filtersOf(beforeGroups), filtersOf(havingClause ? { havingClause } : {})];
+  const clauses = [filtersOf(beforeGroups), filtersOf(havingClause ? { havingClause } : {}), ...outerFiltersOf(select)];
   return clauses.find((filters) => walk(filters).includes(comparison)) ?? [];
 };
 
@@ -74,7 +74,10 @@ export const comparisonsIn = (
   const queryOf = (node: Node, scoped: ScopedSelect): Node =>
     rowQuery(scoped, [expressionOf(`${outcomes} IS NULL`, postgres), marginOf(node)], postgres);
   // GROUP BY repeats an expression of the select list, and both must stay alike.
-  const alike = [...Map.groupBy(found, ({ node, scoped }) => postgres.deparse(queryOf(node, scoped))).values()];
+  // The operator counts too, since no row passes both n < 200 and n >= 200.
+  const textOf = ({ node, scoped }: (typeof found)[number]): string =>
+    `${binaryOperation(node)!.operator} ${postgres.deparse(queryOf(node, scoped))}`;
+  const alike = [...Map.groupBy(found, textOf).values()];
   const numberOf = new Map(alike.flatMap((group, number) => group.map(({ node }) => [node, number])));
 
   const rewritten = <Part>(part: Part, decided: readonly number[], leftOut: readonly Node[] = []): Part =>

@@ -37,6 +37,12 @@ export const filtersOf = (select: SelectStmt): Node[] =>
     .flatMap(conjuncts)
     .filter((node) => fromItems(select.fromClause).length < 2 || !equatesColumns(node));
 
+/** The conditions of each outer join. They drop no row, but choose its partners. */
+export const outerFiltersOf = ({ fromClause }: SelectStmt): Node[][] =>
+  findOwn('JoinExpr', fromClause)
+    .filter(({ jointype }) => jointype !== 'JOIN_INNER')
+    .map(({ quals }) => conjuncts(quals).filter((node) => !equatesColumns(node)));
+
 export const conditionsIn = (tree: unknown): Node[] => selectsIn(tree).flatMap(filtersOf);
 
 export const TRUE: Node = { A_Const: { boolval: { boolval: true } } };

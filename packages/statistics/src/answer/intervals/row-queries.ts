@@ -29,6 +29,14 @@ export const ownNodes = (select: SelectStmt): object[] => {
   return [...nodesOf(withClause), ...clauses.flatMap((clause) => nodesOf(clause).toReversed())];
 };
 
+/** The items of FROM that a subquery can read. One that stands in FROM itself reads only those before it. */
+const itemsVisibleTo = (subquery: SelectStmt, items: readonly Node[]): Node[] => {
+  const place = items.findIndex((item) => walk(item).includes(subquery));
+  if (place < 0) return [...items];
+  const { larg, rarg } = as('JoinExpr', items[place]) ?? {};
+  return [...items.slice(0, place), ...(larg && rarg ? itemsVisibleTo(subquery, [larg, rarg]) : [])];
+};
+
 /** Finds all SELECTs within this one, and then itself. */
 export const scopedSelects = (select: SelectStmt, outer: ScopedSelect['scopes'] = []): ScopedSelect[] => {
   const { withClause, fromClause, larg, rarg } = select;
@@ -38,8 +46,10 @@ export const scopedSelects = (select: SelectStmt, outer: ScopedSelect['scopes'] 
     const { lateral, subquery } = as('RangeSubselect', node) ?? {};
     return as('SelectStmt', lateral ? subquery : as('SubLink', node)?.subselect);
   });
+  const scopesOf = (one: SelectStmt): ScopedSelect['scopes'] =>
+    fromClause && mayBeCorrelated.includes(one) ? [{ fromClause: itemsVisibleTo(one, fromClause) }, ...scopes] : scopes;
   const inner = [...own.map((node) => as('SelectStmt', node)), larg, rarg].flatMap((one) =>
-    one ? scopedSelects(one, fromClause && mayBeCorrelated.includes(one) ? [{ fromClause }, ...scopes] : scopes) : [],
+    one ? scopedSelects(one, scopesOf(one)) : [],
   );
   return [...inner, { select, scopes }];
 };

@@ -66,19 +66,25 @@ export interface Input {
   readonly outcomes?: string;
 }
 
-/** Other numbers can make the statement fail, as by a negative root. It then gives undefined. */
-export const rowsOver = (
+/** Other numbers can make the statement fail, as by a negative root. */
+export const rowsOrError = (
   { statement, postgres }: Evaluation,
   sql: string,
   { cells, draw, choosesAgain, outcomes }: Input,
-): readonly Row[] | undefined => {
+): readonly Row[] | PostgresError => {
   try {
     const parameters = statement.blocks.map((block) => cellsJson(block, cells.get(block)!, draw, choosesAgain));
     return postgres.query(sql, outcomes === undefined ? parameters : [...parameters, outcomes]).rows;
   } catch (error) {
     if (!(error instanceof PostgresError)) throw error;
-    return undefined;
+    return error;
   }
+};
+
+/** Undefined if the statement fails. */
+export const rowsOver = (evaluation: Evaluation, sql: string, input: Input): readonly Row[] | undefined => {
+  const rows = rowsOrError(evaluation, sql, input);
+  return rows instanceof PostgresError ? undefined : rows;
 };
 
 /** Runs the post-processing again, to see which rows it gives. Undefined if it fails. */
