@@ -10,7 +10,7 @@ import { chainOf, encodeGenesis, genesisDigest, type Genesis } from '@scs/protoc
 import { enterpriseIdentity, masterIdentity, type TlsFiles } from '@scs/proto';
 import { aGenesis, aPolicy, enterprises } from '@scs/protocol/testing/genesis.ts';
 import { shopNames, withPlaces, withShops } from '@scs/protocol/testing/many-vaults.ts';
-import { actorKey, digestOf, masterKey } from '@scs/protocol/testing/keys.ts';
+import { actorKey, digestOf, masterKey, testKey, type TestKey } from '@scs/protocol/testing/keys.ts';
 import { certify } from '@scs/proto/testing/parties.ts';
 
 export const SUBMITTER = 'roastery';
@@ -24,7 +24,7 @@ export interface BenchGroup {
   readonly genesisFile: string;
   /** Folder with durable.key, gas.key, tls.crt, tls.key. */
   readonly masterKeys: (index: number) => string;
-  /** Folder with actor.key, tls.crt, tls.key. */
+  /** Folder with agent.key, tls.crt, tls.key. */
   readonly enterpriseKeys: (name: string) => string;
   readonly tls: (identity: string) => TlsFiles;
 }
@@ -65,6 +65,8 @@ export interface GroupShape {
 export const shopsOf = ({ vaults = enterprises.length }: GroupShape): readonly string[] =>
   shopNames(vaults - enterprises.length);
 
+const agentKey = (enterprise: string): TestKey => testKey(`agent of ${enterprise}`);
+
 /** The genesis before it has TLS certificates. Each actor that is no enterprise gets funds. */
 const uncertifiedGenesis = (shape: GroupShape): Genesis => {
   const shopCount = shopsOf(shape).length;
@@ -76,7 +78,11 @@ const uncertifiedGenesis = (shape: GroupShape): Genesis => {
       homes: [[SUBMITTER], [], []].map((namespaces, master) => ({ masters: [master], namespaces })),
     }),
     chain: { ...chainOf(genesis), escrowDelaySeconds: 5n * 3_600n, escrowWindowSeconds: 24n * 3_600n },
-    actors: genesis.actors.map((actor) => (actor.enterprise ? actor : { ...actor, allocation: parseSym('100000') })),
+    actors: genesis.actors.map((actor) =>
+      actor.enterprise
+        ? { ...actor, agentKey: agentKey(actor.enterprise.namespace).publicKey }
+        : { ...actor, allocation: parseSym('100000') },
+    ),
   };
 };
 
@@ -94,7 +100,7 @@ export const makeBenchGroup = async (folder: string, shape: GroupShape = {}): Pr
     });
   for (const name of enterprises)
     writeKeys(enterpriseKeys(name), tls.get(enterpriseIdentity(actorKey(name).address))!, {
-      'actor.key': actorKey(name).seed,
+      'agent.key': agentKey(name).seed,
     });
   return {
     genesis,

@@ -180,9 +180,15 @@ const followPods = (base: BenchCluster, enterprise: BenchEnterprise, signal: Abo
     },
   });
 
-const assertAlive = ({ base, daemons }: Setup): void => {
-  for (const record of daemons)
-    if (!isAlive(record)) throw new Error(`${record.name} ended:\n${logTail(base.plane.folder, record.name)}`);
+/** Names the first process that has exited, with the end of its log. */
+const exitOf = ({ base, daemons }: Setup): string | undefined => {
+  const ended = daemons.find((record) => !isAlive(record));
+  return ended && `${ended.name} ended:\n${logTail(base.plane.folder, ended.name)}`;
+};
+
+const assertAlive = (setup: Setup): void => {
+  const exit = exitOf(setup);
+  if (exit) throw new Error(exit);
 };
 
 const startDevnet = async ({ base, group, ports, daemons }: Setup, escrow: string): Promise<void> => {
@@ -205,12 +211,10 @@ const startMasters = async (setup: Setup): Promise<void> => {
   const { base, ports, daemons } = setup;
   const program = await bundled(base.plane.folder, 'scs-master');
   for (const i of [0, 1, 2]) daemons.push(await startMaster(setup, program, i));
-  const ready = async (port: number): Promise<true | undefined> => {
-    assertAlive(setup);
-    return (await fetch(`http://127.0.0.1:${port}/readyz`)).ok ? true : undefined;
-  };
-  for (const port of ports.health)
-    await until('a master to be ready', () => ready(port), { timeoutMs: READY_MS, everyMs: 200 });
+  const ready = async (port: number): Promise<true | undefined> =>
+    (await fetch(`http://127.0.0.1:${port}/readyz`)).ok ? true : undefined;
+  const polling = { timeoutMs: READY_MS, everyMs: 200, failed: () => exitOf(setup) };
+  for (const port of ports.health) await until('a master to be ready', () => ready(port), polling);
 };
 
 /** Registers each enterprise's Vault, and gives the enterprise a real agent and warm pods. */
@@ -227,7 +231,9 @@ const joinWithAgents = async (setup: Setup, members: readonly BenchEnterprise[])
     }
   });
   await step('warm pods', () =>
-    Promise.all(members.map((enterprise) => playWarmPods(base.cluster, group, enterprise, signal))),
+    Promise.all(
+      members.map((enterprise) => playWarmPods(base.cluster, group, enterprise, signal, () => exitOf(setup))),
+    ),
   );
 };
 

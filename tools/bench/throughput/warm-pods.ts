@@ -41,12 +41,13 @@ export const vaultObject = (namespace: string) => ({
   },
 });
 
-/** Resolves when all warm pods of the enterprise are ready. */
+/** Resolves when all warm pods of the enterprise are ready. The wait ends early if `failed` gives a reason. */
 export const playWarmPods = async (
   cluster: Cluster,
   group: BenchGroup,
   enterprise: BenchEnterprise,
   signal: AbortSignal,
+  failed: () => string | undefined,
 ): Promise<void> => {
   const access = { tls: group.tls(enterpriseIdentity(enterprise.address)), authorities: authoritiesOf(group.genesis) };
   const started = new Map<string, Promise<void>>();
@@ -83,6 +84,7 @@ export const playWarmPods = async (
   });
   await until(`the warm pods of ${enterprise.name}`, async () => started.size >= 2 * WARM_PODS || undefined, {
     timeoutMs: 300_000,
+    failed,
   });
   await Promise.all(started.values());
 };
