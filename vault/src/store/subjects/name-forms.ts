@@ -23,6 +23,21 @@ export const sameFormSql = (name: string): string => `CASE
   WHEN regexp_full_match(${name}, '${BASE64_HASH}') THEN coalesce(try(lower(hex(from_base64(translate(${name}, '-_', '+/'))))), ${name})
   ELSE ${name} END`;
 
+const allBut = (kept: string): string => `'\\.0+$|[^${kept}]'`;
+
+/**
+ * The pattern of what the near form of `name` drops. Compiling the class of all letters would double the time of a
+ * revocation, so a parameter in ASCII does without it. A column has one pattern, or each row would compile its own.
+ */
+const droppedSql = (name: string): string => {
+  const [ofAscii, ofAnyName] = [allBut('a-z0-9'), allBut('\\pL\\pN')];
+  return name.startsWith('$') ? `if(strlen(${name}) = length(${name}), ${ofAscii}, ${ofAnyName})` : ofAnyName;
+};
+
 /** Builds the SQL of the form that near spellings share. It lacks letter case, punctuation, leading zeros and a final ".0". */
-export const nearFormSql = (name: string): string =>
-  `ltrim(regexp_replace(lower(${sameFormSql(name)}), '\\.0+$|[^\\pL\\pN]', '', 'g'), '0')`;
+export const nearFormSql = (name: string, sameForm = sameFormSql(name)): string =>
+  `ltrim(regexp_replace(lower(${sameForm}), ${droppedSql(name)}, '', 'g'), '0')`;
+
+/** Selects (same, near), the forms of the parameter `$name`. Its steps keep DuckDB from folding each constant many times. */
+export const FORMS_OF_NAME = `(SELECT same, ${nearFormSql('$name', 'same')} AS near
+  FROM (SELECT ${sameFormSql('name')} AS same FROM (SELECT $name AS name)))`;

@@ -14,7 +14,7 @@ import type { Sql } from '../database/database.ts';
 import { parseListed } from '../journaling/listed-rows.ts';
 import { subjectHashSql } from './accounts.ts';
 import { STILL_ERASED } from './erasures.ts';
-import { nearFormSql, sameFormSql } from './name-forms.ts';
+import { FORMS_OF_NAME, nearFormSql, sameFormSql } from './name-forms.ts';
 import { DECLARES_CODES } from './spellings.ts';
 
 const keySql = (sign: '=' | '~', form: string): string =>
@@ -26,7 +26,10 @@ const IS_SAME = `(starts_with(key, '=') AND NOT ${DECLARES_CODES})`;
 export const NameKey = z.string().regex(/^[=~][0-9a-f]{16}$/);
 
 export const keysOfName = (sql: Sql, name: string, subjectKey: string): Promise<readonly string[]> =>
-  sql.texts(`SELECT unnest([${sameKeySql('$name')}, ${nearKeySql('$name')}])`, { name, subjectKey });
+  sql.texts(`SELECT unnest([${keySql('=', 'same')}, ${keySql('~', 'near')}]) FROM ${FORMS_OF_NAME}`, {
+    name,
+    subjectKey,
+  });
 
 const TWIN_KEYS = '(FROM name_keys JOIN twins USING (id))';
 /** Selects (id, twin, key, has_records) for the accounts for which `which` holds. `has_records` is the twin's. */
