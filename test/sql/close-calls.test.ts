@@ -46,6 +46,10 @@ test.each([
   ['SELECT count(b.shop) FROM shops a LEFT JOIN shops b ON a.shop = b.shop AND b.n >= 199', [35]],
   ['SELECT count(b.shop) FROM shops a LEFT JOIN shops b ON b.n > a.n + 2', [150]],
   ['SELECT count(x.n) FROM shops a LEFT JOIN LATERAL (SELECT n FROM shops WHERE n > a.n + 2 LIMIT 1) x ON true', [30]],
+  [
+    'SELECT sum(n) FROM (SELECT n, ntile(3) OVER (ORDER BY n) AS third FROM shops) t GROUP BY third ORDER BY third',
+    [2400],
+  ],
   // Both comparisons have the same margins.
   [
     `SELECT CASE WHEN n < 199 THEN 'small' WHEN n >= 199 THEN 'large' END, count(*) FROM shops GROUP BY 1 ORDER BY 1`,
@@ -184,6 +188,21 @@ test.each([
 ])('the buckets of %s have exact counts, since their edges are far from all cells', async (select) => {
   const [intervals] = await intervalsOf(select);
   expect(intervals![0]).toEqual({ low: 30, high: 30 });
+});
+
+test.each([
+  `, top AS (SELECT n FROM shops ORDER BY n DESC LIMIT 1)
+    SELECT count(*) FROM shops WHERE n > (SELECT n FROM top) * 0.6`,
+  'SELECT count(*), floor(n / 1.6 / (SELECT avg(n) FROM shops)) AS size FROM shops GROUP BY size ORDER BY size DESC',
+  'SELECT count(*), width_bucket(n, 0, 800, 2) FROM shops GROUP BY width_bucket ORDER BY 2 DESC',
+  `, sized AS (SELECT CASE WHEN n > 400 THEN 'large' ELSE 'small' END AS size FROM shops)
+    SELECT count(*), CASE WHEN grouping(size) = 1 THEN 'all' ELSE size END FROM sized GROUP BY ROLLUP (size) ORDER BY 1`,
+  'SELECT count(*), sum(count(*)) OVER w FROM shops WHERE n > 400 GROUP BY left(shop, 2) WINDOW w AS (ORDER BY count(*))',
+  'SELECT count(*), sum(count(*)) OVER w > 9 FROM shops GROUP BY n / 400 WINDOW w AS (ORDER BY count(*)) ORDER BY 1',
+  'SELECT count(*), sum(1) OVER w > 9 FROM shops GROUP BY n / 400 WINDOW w AS (ORDER BY count(*)) ORDER BY 1',
+])('%s counts exactly the five large shops', async (select) => {
+  const [intervals] = await intervalsOf(select);
+  expect(intervals![0]).toEqual({ low: 5, high: 5 });
 });
 
 test('buckets whose edges are far from all cells add nothing to the noise of a sum', async () => {

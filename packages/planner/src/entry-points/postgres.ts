@@ -1,5 +1,5 @@
 /** The embedded PostgreSQL, its syntax trees, and the quoting of names. */
-export type { Node, SelectStmt } from 'libpg-query';
+export type { FuncCall, Node, SelectStmt } from 'libpg-query';
 export { exceedsLimit, outOfMemory } from '../postgres/limits.ts';
 export { nameQuoter } from '../postgres/names.ts';
 export {

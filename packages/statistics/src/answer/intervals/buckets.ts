@@ -63,10 +63,11 @@ export const shiftsByBuckets = (evaluation: Evaluation): ((row: number, column: 
   if (groupings.some(isNarrow)) return () => BOTH_SIDES;
 
   const follow = follower(evaluation, textToRerun(evaluation).sql, amongMoreRows);
-  // The draws already show what a cell's noise adds to a sum while the cell stays in its bucket.
+  // The draws already show what a cell's noise adds to a sum while the cell stays in its bucket. Cells that swap
+  // their ranks leave the list of buckets as it was.
   const runsByCell = noised.map((moved) =>
     STEPS.map((step) => withMoved(moved, step))
-      .filter((others) => groupings.some(({ changesWith }) => changesWith(others)))
+      .filter((others) => clauses.hasRanks || groupings.some(({ changesWith }) => changesWith(others)))
       .map((others) => follow({ cells: others })),
   );
   // A bucket that has lost its last cell has no row.

@@ -7,10 +7,12 @@ import { once, remembered } from '@scs/protocol/core';
 import {
   as,
   findAll,
+  findOwn,
   functionName,
   lastName,
   outputName,
   walk,
+  type FuncCall,
   type Node,
   type Postgres,
   type SelectStmt,
@@ -37,6 +39,8 @@ export interface Clauses {
   readonly bucketQueries: () => readonly string[];
   /** Whether it can be negative although none of its measures can. */
   readonly changesSign: Test<string>;
+  /** Whether the post-processing computes a rank anywhere. */
+  readonly hasRanks: boolean;
   /** Whether the post-processing calls sum() or avg() anywhere. */
   readonly addsCells: boolean;
   /** It has ORDER BY with LIMIT or DISTINCT ON, or a condition on a rank or an extreme. */
@@ -111,9 +115,11 @@ const isPlace = (tree: unknown, name: string): boolean => {
   );
 };
 
-const spansRows = (tree: unknown, { functions }: Postgres): boolean =>
-  findAll('SubLink', tree).length > 0 ||
-  findAll('FuncCall', tree).some((call) => call.over ?? functions.get(functionName(call)) === 'aggregate');
+const isOverRows = (call: FuncCall, { functions }: Postgres): boolean =>
+  call.over !== undefined || functions.get(functionName(call)) === 'aggregate';
+
+const spansRows = (tree: unknown, postgres: Postgres): boolean =>
+  findAll('SubLink', tree).length > 0 || findAll('FuncCall', tree).some((call) => isOverRows(call, postgres));
 
 const hasOffset = (window: unknown): boolean =>
   walk(window).some((node) => 'startOffset' in node || 'endOffset' in node);
@@ -143,8 +149,10 @@ const isTopList = (tree: unknown, isRank: Test<string>): boolean => {
 const resolved = (key: Node, { targetList = [] }: SelectStmt, postgres: Postgres): Node => {
   const targets = targetList.map((target) => as('ResTarget', target)!);
   const written = lastName(as('ColumnRef', key)?.fields);
-  const isNamed = ({ name, val }: (typeof targets)[number]): boolean =>
-    name === written && !reads(val, (column) => column === name) && !spansRows(val, postgres);
+  const isNamed = (target: (typeof targets)[number]): boolean =>
+    outputName(target) === written &&
+    !reads(target.val, (column) => column === written) &&
+    !findOwn('FuncCall', target.val).some((call) => isOverRows(call, postgres));
   return (targets[(as('A_Const', key)?.ival?.ival ?? 0) - 1] ?? targets.find(isNamed))?.val ?? key;
 };
 
@@ -178,6 +186,7 @@ export const clausesOf = (sql: string, postgres: Postgres): Clauses => {
   };
   return {
     isRank,
+    hasRanks: calls(tree, RANKS),
     isPlace: (name) => isPlace(tree, name),
     isSummary: computedBy(tree, (node) => calls(node, SUMMARIES)),
     isTotal: computedBy(tree, (node) =>

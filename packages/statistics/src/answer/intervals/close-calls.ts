@@ -78,10 +78,11 @@ const waysOf = (evaluation: Evaluation, { count, marginQueries }: Comparisons): 
     return !rowsOver(evaluation, `${alone} LIMIT 0`, inputOf(evaluation, []));
   });
   const closeIn = (way: Way, comparison: number): Margins | undefined => {
-    const parts = marginQueries(comparison, decidedBy(way), isCorrelated(comparison)).map((query) => {
+    const parts = marginQueries(comparison, decidedBy(way), isCorrelated(comparison)).map((query, i) => {
       const sql = `${query} LIMIT ${MOST_MARGINS + 1}`;
       const rows = rowsOrError(evaluation, sql, inputOf(evaluation, way));
-      if (rows instanceof PostgresError) return NO_NUMBER.test(rows.message) ? () => [] : undefined;
+      // Only the first query must run. Without its LIMIT, a subquery of one row can have many.
+      if (rows instanceof PostgresError) return i > 0 || NO_NUMBER.test(rows.message) ? () => [] : undefined;
       if (rows.length > MOST_MARGINS) return undefined;
       const shown = rows.map(marginOf);
       const marginsIn: Margins = (draw) =>

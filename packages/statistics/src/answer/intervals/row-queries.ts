@@ -5,6 +5,7 @@ import {
   functionName,
   rewrite,
   walk,
+  type FuncCall,
   type Node,
   type Postgres,
   type SelectStmt,
@@ -63,10 +64,17 @@ export const uncorrelated = ({ select, scopes }: ScopedSelect): ScopedSelect => 
 /** An expression of aggregates has a value for each group, and any other has one for each row of FROM. */
 const selectOfValues = (select: SelectStmt, values: readonly Node[], postgres: Postgres): SelectStmt => {
   const { fromClause, whereClause, windowClause, groupClause, havingClause, targetList = [] } = select;
-  const isOfGroups = findOwn('FuncCall', values).some(
-    (call) => !call.over && postgres.functions.get(functionName(call)) === 'aggregate',
-  );
-  const parts = { fromClause, whereClause, windowClause, ...(isOfGroups && { groupClause, havingClause }) };
+  // PostgreSQL also checks a window that nothing uses, and its aggregates would need the groups.
+  const windows = findOwn('FuncCall', values).some(({ over }) => over) ? windowClause : undefined;
+  const isAggregate = (call: FuncCall): boolean =>
+    !call.over && postgres.functions.get(functionName(call)) === 'aggregate';
+  const isOfGroups =
+    findOwn('FuncCall', [values, windows]).some(isAggregate) || findOwn('GroupingFunc', values).length > 0;
+  const parts = {
+    fromClause,
+    whereClause,
+    ...(isOfGroups ? { groupClause, havingClause, windowClause } : { windowClause: windows }),
+  };
   return {
     ...selectOf('SELECT', postgres),
     ...Object.fromEntries(Object.entries(parts).filter(([, part]) => part)),

@@ -60,6 +60,7 @@ export const anEvaluation = (
     cells: new Map([[block, cells]]),
     clauses: {
       isRank: () => false,
+      hasRanks: false,
       isPlace: () => false,
       isSummary: () => false,
       isTotal: () => false,
