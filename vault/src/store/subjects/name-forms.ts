@@ -23,16 +23,17 @@ export const sameFormSql = (name: string): string => `CASE
   WHEN regexp_full_match(${name}, '${BASE64_HASH}') THEN coalesce(try(lower(hex(from_base64(translate(${name}, '-_', '+/'))))), ${name})
   ELSE ${name} END`;
 
-const allBut = (kept: string): string => `'\\.0+$|[^${kept}]'`;
+const DROPPED_FROM_ANY_NAME = `'\\.0+$|[^\\pL\\pN]'`;
+const DROPPED_FROM_ASCII = `'\\.0+$|[^a-z0-9]'`;
 
 /**
  * The pattern of what the near form of `name` drops. Compiling the class of all letters would double the time of a
  * revocation, so a parameter in ASCII does without it. A column has one pattern, or each row would compile its own.
  */
-const droppedSql = (name: string): string => {
-  const [ofAscii, ofAnyName] = [allBut('a-z0-9'), allBut('\\pL\\pN')];
-  return name.startsWith('$') ? `if(strlen(${name}) = length(${name}), ${ofAscii}, ${ofAnyName})` : ofAnyName;
-};
+const droppedSql = (name: string): string =>
+  name.startsWith('$')
+    ? `if(strlen(${name}) = length(${name}), ${DROPPED_FROM_ASCII}, ${DROPPED_FROM_ANY_NAME})`
+    : DROPPED_FROM_ANY_NAME;
 
 /** Builds the SQL of the form that near spellings share. It lacks letter case, punctuation, leading zeros and a final ".0". */
 export const nearFormSql = (name: string, sameForm = sameFormSql(name)): string =>
